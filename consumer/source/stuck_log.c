@@ -13,7 +13,8 @@ static void examine_behind(struct krc_scanner *scanner, struct krc_txn_evidence 
         krc_evidence_add(evidence, &batch.header);
 }
 
-static bool has_recent_batch(struct krc_scanner *scanner, int64_t from, int64_t to, int64_t stuck_ms)
+static bool has_recent_batch(struct krc_scanner *scanner, int64_t from, int64_t to,
+                             int64_t stuck_ms)
 {
     int64_t now_ms = krc_now_ms();
     struct krc_log_batch batch;

@@ -20,7 +20,7 @@ static bool examine_behind(const struct krc_partition_query *query,
 {
     struct krc_txn_evidence *e = &((struct krc_stuck_search *)query->examiner)->evidence;
     struct krc_batch_view batch;
-    if (p->high_watermark >= 0) /* the log may have been truncated */
+    if (p->records.len == 0 && p->high_watermark >= 0) /* the log may have been truncated */
         e->end = krc_least(e->end, p->high_watermark);
     for (struct krc_bytes rest = p->records;
          krc_evidence_needs_more(e) && krc_split_off_batch(&rest, &batch);)

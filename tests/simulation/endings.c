@@ -1,23 +1,24 @@
 /*
- * Short jobs, and the law of their ends: a run that ends without a warning has delivered every committed
- * record that it was asked for, apart from those behind a transaction that is young or has ended since.
+ * Short jobs, and the law of their ends: a run that succeeds has delivered every committed record that it
+ * was asked for, apart from those behind a transaction that is young or has ended since.  A run that fails
+ * has a cause.
  */
 #include <string.h>
 
 #include "tests/simulation/simulation.h"
 
-enum { OLD_MS = 16 * 60000 };
-
 /* What the process's current run has found at its start, and what it has got since. */
 static struct ending {
-    int64_t utc_offset_ms;
+    int64_t began_ms, utc_offset_ms;
     struct krc_uuid topic_id;
     int partitions;
-    bool has_topic_warning;
+    bool misses_topic;
+    bool has_given_up; /* the brokers have not responded, or have not shown the topic */
     struct asked {
         int64_t stable, high;
+        int64_t earlier_end; /* the next fetch shows this end, as if its records had just arrived */
         int elections;
-        bool has_warning;
+        bool is_stuck;
         bool was_delivered[OFFSETS];
     } asked[PARTITIONS];
 } endings[PROCESSES];
@@ -25,10 +26,12 @@ static struct ending {
 void ending_begin(int partitions)
 {
     struct ending *e = &endings[self];
-    *e = (struct ending){run.utc_offset_ms, world.topics[0].id, .partitions = partitions};
+    *e = (struct ending){run.now_ms, run.utc_offset_ms, world.topics[0].id,
+                         .partitions = partitions};
     for (int p = 0; p < partitions; p++)
-        e->asked[p] = (struct asked){world_stable(partition_at(p)), world_high(partition_at(p)),
-                                     .elections = truths[p].elections};
+        e->asked[p] =
+            (struct asked){world_stable(partition_at(p)), world_high(partition_at(p)),
+                           partition_at(p)->earlier_end, .elections = truths[p].elections};
 }
 
 static bool is_same_log_and_clock(int p)
@@ -38,28 +41,62 @@ static bool is_same_log_and_clock(int p)
            krc_uuid_equal(&e->topic_id, &world.topics[0].id);
 }
 
-/* Redpanda's last stable offset is that of a hidden batch before the transaction. */
-static bool is_old_transaction(int p, int64_t offset)
+int ending_stable(int p)
 {
-    const struct batch *b = batch_at(p, offset + run.plan->is_redpanda);
-    return b != NULL && b->kind == IN_TXN && run.now_ms + run.utc_offset_ms - b->time_ms > OLD_MS;
+    const struct asked *a = &endings[self].asked[p];
+    return (int)(a->earlier_end > 0 && a->earlier_end < a->stable ? a->earlier_end : a->stable);
 }
 
-void ending_take_warning(const struct krc_event *warning)
+bool is_deliverable(int p, int at)
+{
+    const struct batch *b = batch_at(p, at);
+    return b->kind != MARKER && !b->is_aborted && !b->was_compacted;
+}
+
+static int64_t age_of(const struct batch *b)
+{
+    return run.now_ms + run.utc_offset_ms - b->appended_ms;
+}
+
+/* Redpanda's last stable offset is that of a hidden batch before the transaction.  A backfill's transaction
+ * gets only its time to end, and so does any other if the brokers do not respond. */
+static bool may_look_stuck(int p, int64_t offset)
+{
+    const struct batch *b = batch_at(p, offset + run.plan->is_redpanda);
+    if (b == NULL || b->kind != IN_TXN)
+        return false;
+    return b->utc_offset_ms != run.utc_offset_ms ||
+           age_of(b) >= (b->time_ms == 0 ? WINDOW_WAIT_MS : STUCK_MS) ||
+           run.now_ms - endings[self].began_ms > run.api_timeout_ms;
+}
+
+/* Returns whether the first marker behind the transaction was old when the run began. */
+static bool is_provably_stuck(int p, const struct asked *a)
+{
+    for (int64_t at = a->stable; at < a->high; at++) {
+        const struct batch *b = batch_at(p, at);
+        if (b->kind == MARKER && !b->is_hidden)
+            return age_of(b) - (run.now_ms - endings[self].began_ms) > STUCK_MS;
+    }
+    return false;
+}
+
+void ending_take_cause(const struct krc_event *cause)
 {
     struct ending *e = &endings[self];
-    int p = warning->partition;
-    if (p < 0) {
-        if (e->has_topic_warning || strcmp(warning->topic, "misspelt") != 0)
-            violated("a warning without a cause: %s: %s", warning->topic, warning->message);
-        e->has_topic_warning = true;
+    int p = cause->partition;
+    if (strcmp(cause->topic, "misspelt") == 0) {
+        e->misses_topic = true;
         return;
     }
-    bool is_unsure = strstr(warning->message, "unknown age") != NULL;
-    if (is_same_log_and_clock(p) && !is_unsure && !is_old_transaction(p, warning->from))
-        violated("a warning without a cause: t-%d: %s", p, warning->message);
-    e->asked[p].has_warning = true;
-    run.outcome->stuck_ends++;
+    if (p < 0 ? run.now_ms - e->began_ms < run.api_timeout_ms
+              : is_same_log_and_clock(p) && !may_look_stuck(p, cause->from) &&
+                    !may_look_stuck(p, e->asked[p].stable))
+        violated("an incomplete end without a cause: t-%d: %s", p, cause->message);
+    if (p >= 0)
+        e->asked[p].is_stuck = true;
+    e->has_given_up |= p < 0;
+    run.outcome->stuck_ends += p >= 0;
 }
 
 void ending_judge(void)
@@ -67,28 +104,30 @@ void ending_judge(void)
     const struct ending *e = &endings[self];
     for (int p = 0; p < e->partitions; p++) {
         const struct asked *a = &e->asked[p];
-        if (is_same_log_and_clock(p) && !a->has_warning && a->stable < a->high &&
-            world_stable(partition_at(p)) == a->stable && is_old_transaction(p, a->stable))
-            violated("a silent end at an old transaction: t-%d@%d", p, (int)a->stable);
+        if (is_same_log_and_clock(p) && !a->is_stuck &&
+            world_stable(partition_at(p)) == a->stable && is_provably_stuck(p, a))
+            violated("a silent end at a stuck transaction: t-%d@%d", p, (int)a->stable);
     }
 }
 
 /* ---- A job that reads the topic to its present end, and stores nothing ---- */
 
-static void judge_job(bool names_misspelt)
+static void judge_job(bool names_misspelt, bool has_failed)
 {
     const struct ending *e = &endings[self];
+    bool has_cause = names_misspelt;
     ending_judge();
-    if (names_misspelt != e->has_topic_warning)
+    if (names_misspelt != e->misses_topic)
         violated("a silent end without a topic: p%d", self);
-    for (int p = 0; p < e->partitions; p++)
-        for (int at = truths[p].highest_start; at < e->asked[p].stable; at++) {
-            const struct batch *b = batch_at(p, at);
-            if (is_same_log_and_clock(p) && b->kind != MARKER && !b->is_aborted &&
-                !b->was_compacted && !e->asked[p].was_delivered[at])
+    for (int p = 0; p < e->partitions; p++) {
+        has_cause |= e->asked[p].is_stuck;
+        for (int at = truths[p].highest_start; at < e->asked[p].stable; at++)
+            if (is_same_log_and_clock(p) && is_deliverable(p, at) && !e->asked[p].was_delivered[at])
                 violated("an end before a committed record: t-%d@%d", p, at);
-        }
-    run.outcome->jobs++;
+    }
+    if (has_cause && !has_failed)
+        violated("an incomplete end without an error: p%d", self);
+    run.outcome->jobs += !has_failed;
 }
 
 static int read_to_the_end(krc *consumer, krc_error *error)
@@ -96,15 +135,14 @@ static int read_to_the_end(krc *consumer, krc_error *error)
     while (!krc_ended(consumer)) {
         krc_batch *batch;
         struct krc_batch_info info;
-        if (krc_poll(consumer, 500, &batch) < 0) {
-            *error = *krc_last_error(consumer);
-            return error->code;
-        }
+        int rc = krc_poll(consumer, 500, &batch);
+        *error = *krc_last_error(consumer);
         for (struct krc_event event; krc_event_next(consumer, &event) == 1;) {
             trace("p%d: %s-%d: %s", self, event.topic, (int)event.partition, event.message);
             if (krc_event_kind(&event) == KRC_KIND_END_INCOMPLETE)
-                ending_take_warning(&event);
+                ending_take_cause(&event);
         }
+        KRC_TRY(rc);
         if (batch == NULL)
             continue;
         krc_batch_info(batch, &info);
@@ -124,8 +162,10 @@ int run_job(const krc_config *config, krc_error *error)
     int rc = krc_subscribe(consumer, "t", KRC_EARLIEST, KRC_PRESENT_END, error);
     if (rc >= 0 && names_misspelt)
         rc = krc_subscribe(consumer, "misspelt", KRC_EARLIEST, KRC_PRESENT_END, error);
-    if (rc >= 0 && (rc = read_to_the_end(consumer, error)) >= 0)
-        judge_job(names_misspelt);
+    if (rc >= 0)
+        rc = read_to_the_end(consumer, error);
+    if (rc >= 0 || (error->kind == KRC_KIND_END_INCOMPLETE && !endings[self].has_given_up))
+        judge_job(names_misspelt, rc < 0);
     krc_close(consumer);
     return rc;
 }

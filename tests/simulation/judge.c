@@ -67,7 +67,7 @@ void judge_event(void *unused, const struct krc_event *e)
     if (krc_event_kind(e) == KRC_KIND_GAP_UNPROVEN)
         take_gap_warning(e);
     if (krc_event_kind(e) == KRC_KIND_END_INCOMPLETE)
-        ending_take_warning(e);
+        ending_take_cause(e);
     if (e->type == KRC_EVENT_NOTE || e->type == KRC_EVENT_CAUGHT_UP)
         return;
     if (e->type == KRC_EVENT_LOST) {
@@ -371,7 +371,7 @@ static void claim_databases(void)
     memset(claims, 0, sizeof claims);
     if (run.plan->has_bucket)
         claim_database(bucket_inspect());
-    for (int process = 0; process < run.plan->processes; process++) {
+    for (int process = 0; process < run.plan->processes - run.plan->has_jobs; process++) {
         sqlite3 *db = disk_inspect(process);
         if (db != NULL)
             claim_database(db);

@@ -94,7 +94,7 @@ static void encode(struct world_partition *to, const struct log *log, int index)
     if (b->is_hidden || log->is_uncopied[index])
         return;
     if (b->kind == MARKER) {
-        build_marker(&to->log, b->base, b->producer, 0, !b->is_aborted);
+        build_marker_at(&to->log, b->base, b->producer, 0, !b->is_aborted, b->time_ms);
         krc_put_be32(to->log.data + at + KRC_BATCH_PREFIX, (uint32_t)b->epoch);
     } else if (!log->is_compacted[index]) {
         encode_records(to, b, b->count);
@@ -129,7 +129,9 @@ static void append(int p, struct batch b)
     b.base = log->end;
     b.count = b.kind == MARKER ? 1 : 1 + any(OFFSETS / BATCHES);
     b.epoch = partition_at(p)->epoch;
-    b.time_ms = b.producer == 1 ? run.now_ms + run.utc_offset_ms : 0; /* all others look old */
+    b.utc_offset_ms = run.utc_offset_ms;
+    b.appended_ms = run.now_ms + run.utc_offset_ms;
+    b.time_ms = b.producer == 1 || b.kind == MARKER ? b.appended_ms : 0; /* the others backfill */
     batches[b.id] = b;
     log->open[b.producer] = b.kind == IN_TXN ? &batches[b.id] : NULL;
     log->batches[log->count++] = &batches[b.id];

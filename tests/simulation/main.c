@@ -114,6 +114,7 @@ static void add(struct outcome *sum, const struct outcome *one)
     sum->fourth_histories += one->fourth_histories;
     sum->extra_fetches += one->extra_fetches;
     sum->jobs += one->jobs;
+    sum->passed_losses += one->passed_losses;
     sum->stuck_ends += one->stuck_ends;
     sum->misjudged += one->misjudged;
     sum->missing_lost += one->missing_lost;
@@ -123,11 +124,11 @@ static void add(struct outcome *sum, const struct outcome *one)
 /* Faults that have no effect prove nothing. */
 static bool has_effects(const struct outcome *sum, uint64_t seeds)
 {
-    if (seeds < 200 ||
-        (sum->crashes > 0 && sum->fourth_histories > 0 && sum->delivered > 0 &&
-         sum->misjudged > 0 && sum->lost > 0 && sum->objects > 0 && sum->damaged_uploads > 0 &&
-         sum->restored > 0 && sum->extra_fetches > 0 && sum->jobs > 0 && sum->stuck_ends > 0 &&
-         sum->missing_lost > 0 && (seeds < 1000 || sum->missing_warned > 0)))
+    if (seeds < 200 || (sum->crashes > 0 && sum->fourth_histories > 0 && sum->delivered > 0 &&
+                        sum->misjudged > 0 && sum->lost > 0 && sum->objects > 0 &&
+                        sum->damaged_uploads > 0 && sum->restored > 0 && sum->extra_fetches > 0 &&
+                        sum->jobs > 0 && sum->stuck_ends > 0 && sum->passed_losses > 0 &&
+                        sum->missing_lost > 0 && (seeds < 1000 || sum->missing_warned > 0)))
         return true;
     puts("some kind of fault had no effect: a count is 0");
     return false;
@@ -160,8 +161,9 @@ static bool try_seeds(uint64_t first, uint64_t count)
     printf("of the offsets in lost segments, %" PRId64 " were reported as lost, and %" PRId64
            " with a warning\n",
            sum.missing_lost, sum.missing_warned);
-    printf("%" PRId64 " short jobs have ended; runs have warned of %" PRId64 " old transactions\n",
-           sum.jobs, sum.stuck_ends);
+    printf("%" PRId64 " short jobs have succeeded, and %" PRId64
+           " have failed for a loss; runs have reported %" PRId64 " stuck transactions\n",
+           sum.jobs, sum.passed_losses, sum.stuck_ends);
     return failed == 0 && count > 0 && has_effects(&sum, count);
 }
 

@@ -166,7 +166,8 @@ static void plan_readers(struct plan *plan, uint64_t seed)
         !plan->is_compacted && !plan->is_redpanda && plan->seed % 7 < (plan->hides_policy ? 4 : 1);
     plan->diverges = plan->diverges && !plan->loses_segments; /* the judge needs a single log */
     plan->has_keys = plan->is_compacted || (plan->loses_segments && plan->seed % 11 < 6);
-    plan->has_jobs = plan->seed % 8 == CONSUMER && !plan->commits && !plan->grows;
+    plan->has_jobs = plan->reader == CONSUMER && !plan->commits && !plan->grows;
+    plan->is_nightly = plan->seed % 3 > 0;
     plan->processes += plan->has_jobs;
     choose_actions(plan, &seed);
 }

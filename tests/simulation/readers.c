@@ -51,6 +51,8 @@ void check_error(const krc_error *error)
     int code = error->code;
     bool is_of_disk = code == KRC_E_NO_SPACE || code == KRC_E_STORE;
     trace("p%d: %s: %s", self, krc_code_name(code), error->message);
+    if (error->kind == KRC_KIND_END_INCOMPLETE)
+        return; /* its causes have been judged */
     if (code != KRC_E_TIMEOUT && code != KRC_E_IO && code != KRC_E_INTERRUPTED &&
         !is_ambiguous(error) && !is_unexplained_tail(error) &&
         !(code == KRC_E_FENCED && is_joined(run.plan)) && !(is_of_disk && disk_has_failed()))
@@ -68,17 +70,22 @@ static bool is_job(void)
     return run.plan->has_jobs && self == 1;
 }
 
+static int set_number(krc_config *config, const char *name, int number, krc_error *error)
+{
+    char text[16];
+    snprintf(text, sizeof text, "%d", number);
+    return krc_config_set(config, name, text, error);
+}
+
 static int configure(krc_config *config, krc_error *error)
 {
     uint64_t random = run.plan->seed << 32;
-    char session[16];
     for (int i = 0; i < COUNT(properties); i++) {
         const char *value = properties[i].values[draw(&random, 3)];
         if (value != NULL)
             KRC_TRY(krc_config_set(config, properties[i].name, value, error));
     }
-    snprintf(session, sizeof session, "%d", run.plan->session_ms);
-    KRC_TRY(krc_config_set(config, "session.timeout.ms", session, error));
+    KRC_TRY(set_number(config, "session.timeout.ms", run.plan->session_ms, error));
     run.api_timeout_ms = atoi(krc_config_get(config, "default.api.timeout.ms"));
     if (run.plan->grows) /* by default, a new partition may be unknown for five minutes */
         KRC_TRY(krc_config_set(config, "metadata.max.age.ms", "10000", error));
@@ -94,6 +101,8 @@ static int configure(krc_config *config, krc_error *error)
         KRC_TRY(krc_config_set(config, "commit.max.delay.ms", "2000", error));
     if (run.plan->drops_uploads)
         KRC_TRY(krc_config_set(config, "s3.missing.files", "reread", error));
+    KRC_TRY(set_number(config, "transaction.stuck.ms", STUCK_MS, error));
+    KRC_TRY(set_number(config, "window.wait.ms", WINDOW_WAIT_MS, error));
     KRC_TRY(krc_config_set(config, "heartbeat.thread", "false", error));
     krc_config_set_interrupt(config, process_is_interrupted, NULL);
     if (run.plan->uses_read && !is_job())
@@ -419,8 +428,12 @@ void reader_main(void)
     late_restart();
     for (int p = 0; !is_job() && p < PARTITIONS; p++)
         judge_start(p);
-    if (configure(config, &error) < 0 ||
-        (is_job() ? run_job : readers[run.plan->reader])(config, &error) < 0)
+    int rc = configure(config, &error);
+    if (rc >= 0 && is_job() && run.plan->is_nightly)
+        rc = run_nightly(config, &error);
+    else if (rc >= 0)
+        rc = (is_job() ? run_job : readers[run.plan->reader])(config, &error);
+    if (rc < 0)
         check_error(&error);
     krc_config_free(config);
 }

@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/random.h"
+#include "base/thread.h"
 #include "consumer/driver/loop.h"
 #include "tests/simulation/simulation.h"
 
@@ -90,6 +91,24 @@ int krc_random_seed(uint64_t *seed, krc_error *error)
     *seed = (uint64_t)any(INT32_MAX);
     *seed = *seed << 31 | (uint64_t)any(INT32_MAX);
     return KRC_OK;
+}
+
+/* ---- Instead of threads: a store's writer runs at once, in the process that starts it.
+ * Joining the caller's own thread fails at once. ---- */
+
+int krc_thread_start(pthread_t *thread, void *(*work)(void *arg), void *arg, krc_error *error)
+{
+    (void)error;
+    *thread = pthread_self();
+    work(arg);
+    return KRC_OK;
+}
+
+int krc_thread_start_sized(pthread_t *thread, size_t stack_bytes, void *(*work)(void *arg),
+                           void *arg, krc_error *error)
+{
+    (void)stack_bytes;
+    return krc_thread_start(thread, work, arg, error);
 }
 
 /* ---- Instead of libcheck, whose assertions tests/support uses ---- */

@@ -45,6 +45,7 @@ struct plan {
     bool has_workers; /* members that are consumers hand their batches to a pool */
     bool uses_read;   /* consumers call krc_read instead of krc_poll */
     bool has_jobs;    /* beside a consumer, a second process runs short jobs */
+    bool is_nightly;  /* those jobs continue at stored offsets, and read no events */
     bool follows;     /* otherwise replays end at the present end, and are started again */
     struct action {
         int64_t at_ms;
@@ -60,7 +61,8 @@ struct outcome {
     int64_t extra_fetches;                /* on such connections */
     int64_t missing_lost, missing_warned; /* offsets of lost segments, by how they were reported */
     int64_t objects, damaged_uploads;
-    int64_t jobs, stuck_ends; /* short jobs that have ended; warnings of an old transaction */
+    int64_t jobs, stuck_ends; /* short jobs that have ended; reports of a stuck transaction */
+    int64_t passed_losses;    /* errors after which a job was restarted */
     char violation[1200];     /* "law: details"; "": none */
 };
 
@@ -92,7 +94,8 @@ struct batch {
     enum { PLAIN, IN_TXN, MARKER } kind;
     int id; /* unique among all replicas; the value of its records */
     int partition, base, count, epoch, producer;
-    int64_t time_ms;
+    int64_t time_ms, appended_ms; /* its timestamp; the true time */
+    int64_t utc_offset_ms;        /* of the clock then */
     bool is_aborted;
     bool is_hidden;      /* a MARKER that begins a transaction, and that no broker returns */
     bool was_compacted;  /* in some replica */
@@ -212,10 +215,18 @@ int process_records(krc *consumer, krc_error *error);
 
 /* ---- endings.c: short jobs, and the law of a run's end ---- */
 
+enum { STUCK_MS = 8000, WINDOW_WAIT_MS = 3000 };
+
 void ending_begin(int partitions); /* a run begins that reads these to their present ends */
-void ending_take_warning(const struct krc_event *warning);
-void ending_judge(void); /* it has ended without an error */
+void ending_take_cause(const struct krc_event *cause);
+int ending_stable(int partition);           /* the last stable offset when the run began */
+bool is_deliverable(int partition, int at); /* the offset has a committed record */
+void ending_judge(void);                    /* it has ended without an error */
 int run_job(const krc_config *config, krc_error *error);
+
+/* ---- nightly.c: a job that reads no events, and the laws of its restarts ---- */
+
+int run_nightly(krc_config *config, krc_error *error);
 
 /* ---- pool.c: workers that are slow, fail, and finish in any order ---- */
 
