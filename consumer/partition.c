@@ -120,6 +120,15 @@ static int new_source(struct krc_assigned_partition *assigned, struct krc_source
                                   assigned, error);
 }
 
+/* The rest of a sliced batch keeps its whole response in memory. */
+static bool drop_slices(void *owner)
+{
+    struct krc_slices *slices = &((struct krc_assigned_partition *)owner)->tracker.slices;
+    bool remain = krc_slices_remain(slices);
+    krc_slices_end(slices);
+    return remain;
+}
+
 int krc_assigned_open_at(struct krc_assigned_partition *assigned, int64_t start, krc_error *error)
 {
     krc *handle = assigned->krc;
@@ -141,8 +150,10 @@ int krc_assigned_open_at(struct krc_assigned_partition *assigned, int64_t start,
     assigned->tracker.is_new = assigned->is_new;
     assigned->tracker.is_added = assigned->is_added;
     assigned->tracker.slices.records_max = &handle->pace.records_max;
-    if (handle->client != NULL)
+    if (handle->client != NULL) {
         assigned->tracker.slices.held = &handle->client->cluster.link.frames->held;
+        krc_cluster_source_of(source)->fetch->drop_rest = drop_slices;
+    }
     assigned->tracker.now_ms = krc_now_ms();
     if (handle->client != NULL && assigned->paused)
         krc_cluster_source_pause(source, true);

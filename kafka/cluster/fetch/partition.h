@@ -38,6 +38,9 @@ struct krc_partition_fetch {
     struct krc_topic *topic;
     int32_t index;
     void *owner;
+    /* Makes the owner drop the rest of a batch that it delivers in parts, while the partition is paused.
+     * Returns whether that rest must be fetched again.  NULL: the owner keeps no such rest. */
+    bool (*drop_rest)(void *owner);
     krc_stats *stats;                      /* the partition's metrics; NULL: none */
     struct krc_partition_query query;      /* the partition's current query, such as ListOffsets */
     struct krc_partition_query side_query; /* the query of krc_fetch_ask_aside */

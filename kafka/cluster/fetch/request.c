@@ -278,7 +278,8 @@ static void take_memory_of_paused(struct krc_session *session)
 {
     for (struct krc_partition_fetch *r = session->fetching->list; r != NULL && !has_memory(session);
          r = r->next)
-        if (r->paused && r->completed_count > 0)
+        if (r->paused &&
+            ((r->drop_rest != NULL && r->drop_rest(r->owner)) || r->completed_count > 0))
             krc_fetch_discard(r);
 }
 
