@@ -406,6 +406,11 @@ int krc_follow_end(krc *handle, krc_error *error) KRC_MUST_USE;
 /* Records the doubts about a subscribed name or pattern.  `resumes`: it starts at KRC_STORED. */
 void krc_doubt_discovery(krc *handle, const struct krc_discovery *discovery, bool resumes);
 
+/* ---- subscription.c ------------------------------------------------------------------------- */
+
+/* Reports the partitions of the name or pattern that a broker's checkpoints prove to be lost. */
+int krc_report_lost_folders(krc *handle, const char *topic, krc_error *error);
+
 /* ---- list_offsets.c ------------------------------------------------------------------------- */
 
 /* As krc_source_partition, but by name; false: the source has no such partition. */

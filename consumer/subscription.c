@@ -115,8 +115,7 @@ static const struct krc_assigner assigner = {.follow = follow,
 
 /* ---- In log directories --------------------------------------------------------------------- */
 
-/* Reports the partitions of the name or pattern that a broker's checkpoints prove to be lost. */
-static int report_lost(krc *handle, const char *topic, krc_error *error)
+int krc_report_lost_folders(krc *handle, const char *topic, krc_error *error)
 {
     const struct krc_lost_folders *lost = &handle->places.lost;
     krc_pattern *pattern = NULL;
@@ -152,7 +151,7 @@ static int assign_matching(krc *handle, const char *topic, int64_t start, int64_
             rc = krc_assign(handle, log->topic, log->partition, start, until, error);
     }
     if (rc >= 0)
-        rc = report_lost(handle, topic, error);
+        rc = krc_report_lost_folders(handle, topic, error);
     while (rc < 0 && *added != NULL)
         krc_drop_assigned(*added);
     free(matches);

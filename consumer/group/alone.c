@@ -50,6 +50,8 @@ static int want_all_folders(krc *handle, struct krc_sole_member *alone, const ch
             return rc;
         krc_note_kind(handle, KRC_KIND_NOT_AS_ASKED, "", error->message);
     }
+    for (size_t i = 0; i < count; i++)
+        KRC_TRY(krc_report_lost_folders(handle, topics[i], error));
     return KRC_OK;
 }
 
