@@ -478,6 +478,16 @@ def test_the_outer_transaction_of_a_connection_is_refused(app):
     assert app.saved() == []
 
 
+@on(CONNECTION, "sqlite: sqlite3 in Connection")
+@pytest.mark.parametrize("is_explicit", [False, True])
+def test_a_connection_is_refused_even_if_nobody_keeps_its_transaction(app, is_explicit):
+    with app.stack.engine.connect() as connection:
+        if is_explicit:
+            connection.begin()
+        refuses_and_leaves_open(app, connection)
+    assert app.saved() == []
+
+
 @on(SESSION)
 @pytest.mark.parametrize("mode", ["conditional_savepoint", "create_savepoint", "rollback_only"])
 def test_a_session_that_has_joined_an_outer_transaction_is_refused(app, mode):
@@ -489,9 +499,8 @@ def test_a_session_that_has_joined_an_outer_transaction_is_refused(app, mode):
 
 
 @on(SESSION)
-@pytest.mark.parametrize(
-    ("begin", "mode"), [("begin", "create_savepoint"), ("begin_nested", "conditional_savepoint")]
-)
+@pytest.mark.parametrize("begin", ["begin", "begin_nested"])
+@pytest.mark.parametrize("mode", ["conditional_savepoint", "create_savepoint", "rollback_only"])
 def test_an_outer_transaction_that_the_test_does_not_keep_is_refused(app, begin, mode):
     with app.stack.engine.connect() as connection:
         getattr(connection, begin)()
@@ -530,11 +539,13 @@ def test_the_outer_transaction_of_an_async_session_is_refused(app, owner):
 
 @on(SESSION, CONNECTION)
 @pytest.mark.parametrize("sets_up", ["the connection", "db", "both"])
-def test_statements_that_set_the_connection_up_are_committed(app, caplog, sets_up):
+def test_a_connection_may_be_set_up(app, caplog, sets_up):
     with app.stack.engine.connect() as connection:
         db = Session(connection) if "Session" in app.name else connection
         for it in {"the connection": [connection], "db": [db], "both": [connection, db]}[sets_up]:
             it.execute(sqlalchemy.text("SET TIME ZONE 'UTC'"))
+            if it is connection:  # krc commits only what a Session has begun by itself
+                connection.commit()
         app.connect = lambda: db
         app.saves_each_once()
     assert not caplog.text

@@ -5,26 +5,20 @@ from typing import Any
 
 from ... import errors
 from .._log import Warnings
-from .base import Result, Stack, Values, is_kept_elsewhere
+from .base import Result, Stack, Values
 from .sqlalchemy_events import Observer
 from .sqlalchemy_strays import StrayWrites
 
 OUTER_TRANSACTION = (
     "run() cannot commit inside a transaction that the program has begun: call it outside, and "
-    "give a test a database of its own, or empty the tables afterwards, also krc_checkpoints"
+    "give a test a database of its own, or empty the tables afterwards, also krc_checkpoints. If "
+    "a statement that sets the connection up has begun it, call commit() after that statement"
 )
-
-
-def is_in_outer_transaction(connection: Any) -> bool:
-    """A statement that sets the connection up also begins a transaction, but nobody keeps that."""
-    if connection.in_nested_transaction():
-        return True
-    return bool(connection.in_transaction()) and is_kept_elsewhere(connection, "_transaction")
 
 
 class Connection(Stack):
     def __init__(self, connection: Any, driver_of: Callable[[Any], Stack]) -> None:
-        if is_in_outer_transaction(connection):  # it stays open, so that its owner can roll back
+        if connection.in_transaction():  # it stays open, so that its owner can roll back
             raise errors.StateError(OUTER_TRANSACTION)
         super().__init__(connection)
         self._connection = connection
@@ -41,7 +35,6 @@ class Connection(Stack):
         self._warnings = self._observer.warnings = self._strays.warnings = warnings
 
     def prepare(self) -> None:
-        self._connection.commit()
         self._driver.prepare()
 
     def execute(self, statement: str, values: Values = ()) -> Result:

@@ -32,9 +32,6 @@ class Session(Connection):
         binds = binds_of(session)
         self._bind = binds.pop() if session.bind is None and len(binds) == 1 else session.get_bind()
         is_connected = is_a(self._bind, "sqlalchemy.engine")
-        joins = is_connected and session.join_transaction_mode == "create_savepoint"
-        if joins and self._bind.in_transaction():  # SQLAlchemy's recipe for tests
-            raise errors.StateError(OUTER_TRANSACTION)
         super().__init__(self._bind if is_connected else self._bind.connect(), driver_of)
         self.db, self._changes = db, contextlib.ExitStack()
         self._change(session, "bind", self._connection)
