@@ -18,7 +18,7 @@ read() gives a topic to pyarrow, Polars, pandas or DuckDB.
 Admin inspects, resets and migrates consumer groups, and restores what run_backup() saves.
 list_files() and verify_archive() inspect an archive.
 
-Resets, losses and what keeps krc waiting are warnings of the logger "krc".
+Missing records raise LostError or IncompleteError.  The logger "krc" says what keeps krc waiting.
 """
 import typing as _typing
 

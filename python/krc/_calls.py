@@ -182,7 +182,7 @@ class Config:
         # Python would run signal handlers in a callback of its own, and drop their exceptions.
         # So the flag is a string, "" or "!", and the callback is strlen.
         self.flag = ctypes.create_string_buffer(2)
-        self.is_closing = self._has_noted_policy = False
+        self.is_closing = False
         self.is_busy = ctypes.c_bool()  # its handle is in a call; python/reader.c sets it, too
         self.worker: Worker | None = None  # of the long call in progress
         self.on_registry_failure: Callable[[errors.Error], object] | None = None
@@ -227,14 +227,6 @@ class Config:
             self.trace.flush()
         if code < 0:
             raise self.failure_of(error)
-
-    def note_unused_policy(self) -> None:
-        """Says, once, that a start at the earliest offset ignores auto.offset.reset."""
-        if not self._has_noted_policy and lib.krc_config_skips_existing(self.pointer):
-            log.warning("starting at the earliest offset, because auto.offset.reset chooses the "
-                        "start only with group.id or offset.store.file; to start elsewhere, pass "
-                        "start=krc.LATEST or an offset")
-        self._has_noted_policy = True
 
     def has(self, name: str) -> bool:
         return bool(lib.krc_config_get(self.pointer, text(name)))

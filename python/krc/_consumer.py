@@ -11,11 +11,12 @@ import inspect
 import math
 import os
 import select
+import sys
 import threading
 from collections.abc import AsyncIterator, Callable, Coroutine, Iterable, Iterator, Mapping
 from dataclasses import replace
 from types import BuiltinFunctionType
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, cast
 
 from . import _native, errors
 from ._arrow import Builder
@@ -29,6 +30,7 @@ from ._handle import Handle, Self, closed_at_exit, exclusive
 from ._lists import Record, monotonic
 from ._native import lib
 from ._lookups import load_and_call
+from ._missing import Missing
 from ._overrides import commit_through
 from ._partitions import (ExactOffsets, commit_offsets, committed_offsets, exact_rows, listed,
                           offsets_of, with_its_set)
@@ -60,6 +62,9 @@ class Consumer(Handle):
     which it expires; it is called in another thread.  With `on_registry_failure`, decoding leaves
     retries to the program, and passes that function each outage, refusal or wrong setting before
     it raises it.
+    Without `on_event` and `findings`, a loss raises LostError from the next poll, once.  A run with
+    an end that leaves records out raises IncompleteError after all other records.  Inside `with`,
+    such a run reads on, so that it can commit, and the end of the block raises either error.
     In live traffic, the event CAUGHT_UP follows almost every batch; `caught_up_events=False` leaves
     those events out, which saves CPU time.
 
@@ -79,6 +84,7 @@ class Consumer(Handle):
         self._event = _native.Event()
         self.__reader, self.__turns = Reader(on_event is not None and caught_up_events), Turns()
         self.__caught_up_events = caught_up_events
+        self.__missing = Missing(takes_events=on_event is not None or findings is not None)
         self._handling: asyncio.Future[object] | None = None  # its coroutine
         config = Config(properties, config_file, stats._pointer if stats else None, findings)
         if lib.krc_config_get(config.pointer, b"heartbeat.thread").lower() == b"auto":
@@ -97,15 +103,19 @@ class Consumer(Handle):
     def close(self) -> None:
         """Leaves the group.  Under "enable.auto.commit", it first commits the finished work, and
         logs a warning if that fails.  Batches stay valid.  A poll that waits returns None, and other calls
-        that wait raise InterruptError; a commit gets three more seconds."""
-        self.__closed_by = threading.get_ident()
+        that wait raise InterruptError; a commit gets three more seconds.  Outside `with`, it raises
+        LostError for the losses that no poll has raised yet."""
+        self.__closed_by, was_open = threading.get_ident(), bool(self._handle)
         super().close()
+        if was_open and not self._handle and not self.__missing.is_in_block:
+            self.__missing.raise_all(sys.exc_info()[1])
 
     def stop(self) -> None:
         """Ends the iteration after the present batch; polls return None at once from now on, but
         still serve the group.  The consumer can acknowledge, commit and leave().  A signal handler
         may call it."""
         self.__reader._is_stopped = True
+        self.__missing.endless.clear()  # the run now has an end
         if os.getpid() == self._pid and self._lock.acquire(blocking=False):
             try:  # otherwise a poll that waits notices it within LONGEST_WAIT
                 if self._handle:
@@ -114,26 +124,34 @@ class Consumer(Handle):
                 self._lock.release()
 
     def __enter__(self: Self) -> Self:  # noqa: PYI019 (typing.Self needs Python 3.11)
+        cast(Consumer, self).__missing.is_in_block = True
         return self
 
-    def __exit__(self, *_: object) -> None:
+    def __exit__(self, *exception: object) -> None:
         self.__exited_by = threading.get_ident()
         self.close()
+        self.__missing.end_block(exception)
 
     async def __aenter__(self: Self) -> Self:  # noqa: PYI019
+        cast(Consumer, self).__missing.is_in_block = True
         return self
 
-    async def __aexit__(self, *_: object) -> None:
+    async def __aexit__(self, *exception: object) -> None:
         import asyncio
         self.__exited_by = asyncio.current_task()
         await asyncio.to_thread(self.close)
+        self.__missing.end_block(exception)
 
-    def __warn_if_closed(self, closer: object, reader: object) -> None:
+    def __refuse_if_closed(self, is_mistake: bool) -> None:
         """Closing is a way to end the loop of another thread or task, but not to end one's own."""
-        if closer == reader and not self._handle and not self.__reader._is_stopped:
-            self.__closed_by = self.__exited_by = None
-            log.warning("nothing more is read, because the consumer is closed; a generator must "
-                        "contain the `with` statement, instead of being returned out of it")
+        if is_mistake and not self._handle and not self.__reader._is_stopped:
+            raise errors.StateError("the consumer is closed: read it inside its `with` statement, "
+                                    "which a generator must contain instead of being returned out "
+                                    "of it")
+
+    def __note_end(self, topic: str | None, partition: int | None, until: int) -> None:
+        if until == NO_END and self.__reader._has_cluster:
+            self.__missing.endless.add((topic, partition))
 
     def _unless_committing(self, action: Callable[[], None]) -> None:
         """An event loop must not wait for commit_async(), so that commit's thread takes the action
@@ -217,35 +235,37 @@ class Consumer(Handle):
     def assign(self, topic: str, partition: int, *, start: int | None = None,
                until: int = NO_END) -> None:
         """Reads a partition from `start` to before `until`.  By default it starts at STORED if
-        "group.id" or "offset.store.file" is set, else at EARLIEST."""
+        "group.id" or "offset.store.file" is set, else at EARLIEST.  In that case, an
+        "auto.offset.reset" that would skip records requires `start`."""
         self._long_call(lib.krc_assign, text(topic), integer(partition, 32), self._start(start),
                         integer(until))
+        self.__note_end(topic, partition, until)
 
     def subscribe(self, *names: str | Iterable[str], start: int | None = None,
                   until: int = NO_END) -> None:
         """assign() for all partitions, without joining a group.  In a cluster, that includes those
-        that are created later, and a leading ^ makes a topic a regular expression."""
+        that are created later.  A leading ^ makes a topic a regular expression."""
         if not (topics := topic_names(names)):
             raise errors.InvalidError("subscribe() needs at least one topic")
         start_or_end(start or 0, "start")
         start_or_end(until, "until")
-        if self._config.has("bootstrap.servers"):
-            for topic in topics:
-                self._subscribe(topic, start, until)
-        else:
-            for topic, partition in self.partitions(*topics):
-                self.assign(topic, partition, start=start, until=until)
+        for topic in topics:
+            self._subscribe(topic, start, until)
 
     @exclusive
     def _subscribe(self, topic: str, start: int | None, until: int) -> None:
         self._long_call(lib.krc_subscribe, text(topic), self._start(start), integer(until))
+        self.__note_end(topic, None, until)
 
     def _start(self, start: int | None) -> int:
         if start is not None:
             return integer(start)
         if any(map(self._config.has, ("group.id", "offset.store.file"))):
             return STORED
-        self._config.note_unused_policy()
+        if lib.krc_config_skips_existing(self._config.pointer):
+            raise errors.InvalidError("auto.offset.reset chooses the start only with group.id or "
+                                      "offset.store.file: pass start=krc.LATEST, krc.EARLIEST or "
+                                      "an offset")
         return EARLIEST
 
     @exclusive
@@ -257,6 +277,7 @@ class Consumer(Handle):
         topics = topic_names(names)
         closed_at_exit[id(self)] = self
         self._long_call(lib.krc_join, texts(topics), len(topics))
+        self.__note_end(None, None, NO_END)
 
     @exclusive
     def set_topics(self, *names: str | Iterable[str]) -> None:
@@ -290,6 +311,7 @@ class Consumer(Handle):
     def unassign(self, topic: str, partition: int) -> None:
         """Stops reading a partition.  It commits nothing."""
         self._call_assigned(lib.krc_unassign, topic, partition)
+        self.__missing.endless.discard((topic, partition))
         self._drop_batch_of(topic, partition)
 
     @exclusive
@@ -336,11 +358,12 @@ class Consumer(Handle):
         reader = self.__reader
         reader._backlog.run()
         has_more = reader._has_events or (reader._fetched() and not reader._returned_by)
+        has_more = has_more or self.__missing.due
         return not self._handle or reader._is_stopped or (not has_more and lib.krc_ended(self._handle))
 
     @exclusive
     def _is_ending(self) -> bool:
-        """A timeout waits for the warnings about the end, because many loops stop at the first None."""
+        """A timeout waits for the verdict on the end, because many loops stop at the first None."""
         return bool(self._handle and lib.krc_is_ending(self._handle))
 
     def poll(self, timeout: float | None = math.inf) -> Batch | None:
@@ -360,7 +383,7 @@ class Consumer(Handle):
                     return found
                 if found is None and ((batch := self._take(this_poll)) is not None or self.ended):
                     if batch is None:
-                        self.__warn_if_closed(self.__exited_by, threading.get_ident())
+                        self.__refuse_if_closed(self.__exited_by == threading.get_ident())
                     return batch
                 if (left := deadline - monotonic()) <= 0:
                     if not (timeout and self._is_ending()):
@@ -399,7 +422,7 @@ class Consumer(Handle):
                             deadline = monotonic() + ENDING_STEP
                         if found is not None or self.ended or monotonic() >= deadline:
                             if self.__exited_by is not None:
-                                self.__warn_if_closed(self.__exited_by, asyncio.current_task())
+                                self.__refuse_if_closed(self.__exited_by is asyncio.current_task())
                             return found
                         descriptor, seconds = stack.enter_context(self._waiting(deadline))
                 if not isinstance(found, Event):
@@ -414,11 +437,13 @@ class Consumer(Handle):
                     self.__reader._handler = None
 
     def __iter__(self) -> Iterator[Batch]:
-        self.__warn_if_closed(self.__closed_by, threading.get_ident())
+        self.__refuse_if_closed(self.__exited_by is not None
+                                or self.__closed_by == threading.get_ident())
         return iter(self.poll, None)
 
     def __aiter__(self) -> AsyncIterator[Batch]:
         from . import _asyncio
+        self.__refuse_if_closed(self.__exited_by is not None)
         return _asyncio.Batches(self.poll_async)
 
     def _take(self, poll: object) -> Batch | None:
@@ -444,19 +469,23 @@ class Consumer(Handle):
         """libkrc's poll yields events, and then a batch or an error.  The batch is kept until it was
         returned, so that an exception of `on_event` loses nothing; and then until the next poll, so
         that each record can be acknowledged."""
-        reader = self.__reader
+        reader, missing = self.__reader, self.__missing
+        if missing.due and not reader._has_events:
+            raise missing.take()
         if not self._handle or reader._handler not in (None, me):
             return None
         reader._backlog.run()
         if not reader._has_events and self._config.poll(reader._fetch) < 0:
             reader._keep_failure()
-        reader._is_quick = not self._config.reads_bucket  # which needs a thread, for Ctrl-C
+        # A bucket needs a thread, for Ctrl-C.
+        reader._is_quick = not (self._config.reads_bucket or missing.due)
         if (event := self._next_event()) is not None:
+            missing.note(event)
             reader._has_events, reader._handler = True, me
             return event
         reader._has_events = False
-        if (failure := reader._failure) is not None:
-            reader._failure = None
+        failure, reader._failure = reader._failure, None
+        if failure is not None and not missing.defers(failure):
             if not reader._is_stopped:
                 raise failure
             log.warning("%s", failure)

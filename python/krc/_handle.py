@@ -1,5 +1,6 @@
 """What Consumer and Admin share: a handle of libkrc that threads, signals and forks cannot harm."""
 import atexit
+import contextlib
 import ctypes
 import functools
 import os
@@ -97,4 +98,5 @@ closed_at_exit: "weakref.WeakValueDictionary[int, Handle]" = weakref.WeakValueDi
 def close_members() -> None:
     """A heartbeat thread must not use OpenSSL while that cleans up."""
     for handle in list(closed_at_exit.values()):
-        handle.close()
+        with contextlib.suppress(errors.LostError):  # it is logged, and nobody could catch it
+            handle.close()

@@ -1,6 +1,7 @@
 """A range of records as one table."""
+import contextlib
 from collections import Counter
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from datetime import datetime
 
 from . import _native, errors
@@ -9,9 +10,12 @@ from ._arrow import Builder
 from ._calls import ROUTINE, Config, Path, Properties, topic_names
 from ._consumer import Consumer
 from ._findings import Findings
+from ._missing import is_incomplete_end
 from ._native import lib
 from ._types import EARLIEST, NO_END, PRESENT_END, Account, EventType, Kind, LogOffsets, until_time
-from ._window import WAIT, announce_future, bound, is_time, wait_ms, window_starts
+from ._window import announce_future, bound, is_time, window_starts
+
+Place = tuple[str, int]
 
 SAMPLE = 1000  # records at each end of a partition, whose schemas choose the columns
 FILL_MS = 100  # then Python handles signals
@@ -26,15 +30,13 @@ def read(properties: Properties, *topics: str | Iterable[str], config_file: Path
     pandas.DataFrame.from_arrow() or a query of DuckDB.  `start` and `until` are per partition:
     an offset, or the first record at or after a datetime (a naive one is local time).
 
-    The properties "decode.key", "decode.value", "columns.portable" and "record.filter" apply.  If
-    offsets are lost or skipped, reading fails; with `allow_loss`, that is only logged, and is in
-    Range.accounts and in `findings`.  Reading also fails if a record cannot be decoded, or does
-    not fit the columns; with `allow_loss`, the table has null there, and the column "value_error"
-    or "key_error" says why.  A window of time waits up to a minute for open transactions.
-    If it may still lack records, that is logged, and is the finding "window-unproven".  In a
-    cluster, an `until` in the future waits for that time.  If reading stops at an open
-    transaction whose first record is over 16 minutes old, that is logged, and is the finding
-    "left-out".
+    The properties "decode.key", "decode.value", "columns.portable" and "record.filter" apply.
+    Reading fails if offsets are lost or skipped, or if records are left out, as behind a stuck
+    transaction; with `allow_loss`, that is only logged, and is in Range.accounts or in `findings`.
+    Reading also fails if a record cannot be decoded, or does not fit the columns; with
+    `allow_loss`, the table has null there, and the column "value_error" or "key_error" says why.
+    A range of time waits for open transactions for up to "window.wait.ms".  In a cluster, an
+    `until` in the future waits for that time.
     """
     names, first, end = topic_names(topics), bound(start, "start"), bound(until, "until")
     if not names:
@@ -44,6 +46,21 @@ def read(properties: Properties, *topics: str | Iterable[str], config_file: Path
     if end < first and (end >= 0 or is_time(first)):
         raise errors.InvalidError(f"start={start} is after until={until}")
     return Range(properties, config_file, names, first, end, allow_loss, findings)
+
+
+def ignore(_event: object) -> None:
+    pass
+
+
+@contextlib.contextmanager
+def sampler(properties: Properties, config_file: Path | None) -> Iterator[Consumer]:
+    """A consumer that may miss records, because each use of the range reports those."""
+    try:
+        with Consumer(properties, config_file=config_file, on_event=ignore) as consumer:
+            yield consumer
+    except errors.Error as error:
+        if not is_incomplete_end(error):
+            raise
 
 
 class Range:
@@ -56,29 +73,29 @@ class Range:
         self._start, self._until, self._allow_loss = start, until, allow_loss
         if isinstance(properties, Mapping):  # Consumer explains any other type
             properties = {**properties, **NO_COMMITS}
-        with Consumer(properties, config_file=config_file) as consumer:
+        with sampler(properties, config_file) as consumer:
             self._properties, self._config_file = dict(properties), config_file
-            self._topics, self._partitions = topics, consumer.partitions(*topics)
-            self._findings = findings
-            self._absent = absent_partitions(consumer, topics, until, findings)
+            self._topics, self._findings = topics, findings
+            partitions = consumer.partitions(*topics)
             strict = {"arrow.strict": not allow_loss}
             self._builder = Builder(Config({**properties, **strict}, config_file, None, findings))
-            self._properties[WAIT] = wait_ms(self._builder.config)
             announce_future(self._builder.config, until)
             level = lib.krc_config_get(self._builder.config.pointer, b"isolation.level")
             self._reads_committed = level.lower() == b"read_committed"
             if lib.krc_arrow_needs_preview(self._builder.pointer):
-                self._sample(consumer)
+                self._sample(consumer, partitions)
 
     def __arrow_c_stream__(self, requested_schema: object = None) -> object:
         return self._builder.stream(Reading(self).fill)
 
-    def _assign(self, consumer: Consumer, starts: list[int], is_sample: bool = False) -> None:
-        """libkrc would wait for an offset beyond the end, and a sample must not warn of its end."""
+    def _assign(self, consumer: Consumer, starts: Mapping[Place, int],
+                is_sample: bool = False) -> dict[Place, int]:
+        """libkrc would wait for an offset beyond the end, and a sample must not judge its end.
+        Returns the ends of the partitions that an open transaction keeps from reaching `until`."""
         needs_offset = self._until >= 0 or (is_sample and self._until == PRESENT_END)
         needs_offset &= consumer._config.has("bootstrap.servers")
         early_ends = {}
-        for (topic, partition), start in zip(self._partitions, starts, strict=True):
+        for (topic, partition), start in starts.items():
             until = self._until
             if needs_offset:
                 log = consumer.log_offsets(topic, partition)
@@ -88,13 +105,15 @@ class Range:
             if is_time(start):
                 start = consumer.offset_for_time(topic, partition, start - until_time(0))
             consumer.assign(topic, partition, start=start, until=until)
-        if early_ends:
-            self._judge(early_ends)
+        return early_ends
 
-    def _judge(self, ends: dict[tuple[str, int], int]) -> None:
-        """Lets libkrc warn of the old transactions that keep partitions from reaching `until`."""
-        with Consumer(self._properties, config_file=self._config_file,
-                      findings=self._findings) as consumer:
+    def _open(self) -> Consumer:
+        return Consumer(self._properties, config_file=self._config_file, findings=self._findings,
+                        on_event=ignore, caught_up_events=False)
+
+    def _judge(self, ends: Mapping[Place, int]) -> None:
+        """Raises IncompleteError if one of the open transactions at these offsets is stuck."""
+        with self._open() as consumer:
             for (topic, partition), end in ends.items():
                 consumer.assign(topic, partition, start=end, until=PRESENT_END)
             for _ in consumer:
@@ -111,10 +130,10 @@ class Range:
             return self._until
         return min(end, self._until) if self._until >= 0 else end
 
-    def _sample(self, consumer: Consumer) -> None:
+    def _sample(self, consumer: Consumer, partitions: list[Place]) -> None:
         """The newest version of a schema is at the end of a partition."""
         seen: Counter[tuple[str, int]] = Counter()
-        self._assign(consumer, [self._start] * len(self._partitions), is_sample=True)
+        self._assign(consumer, dict.fromkeys(partitions, self._start), is_sample=True)
         for batch in consumer:
             place = batch.topic, batch.partition
             batch._pass_to(lib.krc_arrow_preview, self._builder)
@@ -130,25 +149,34 @@ class Reading:
     def __init__(self, range: Range) -> None:
         self.range = range
         self.consumer: Consumer | None = None
+        self.partitions: list[Place] = []
+
+    def begin(self, consumer: Consumer) -> None:
+        """Looks the partitions up again, because some may have been added since the last use."""
+        range = self.range
+        lib.krc_arrow_report(range._builder.pointer)  # of a use that ended early
+        self.partitions = consumer.partitions(*range._topics)
+        absent = absent_partitions(consumer, range._topics, range._until, range._findings)
+        if absent is not None and absent.type is EventType.LOST:
+            self.report_loss(absent.message)
+        starts = window_starts(consumer, self.partitions, range._start, range._until)
+        if early_ends := range._assign(consumer, dict(zip(self.partitions, starts, strict=True))):
+            try:
+                range._judge(early_ends)
+            except errors.Error as failure:
+                self.report_failure(failure)
 
     def fill(self) -> bool:
         if self.consumer is None:
-            lib.krc_arrow_report(self.range._builder.pointer)  # of a use that ended early
-            if self.range._absent is not None and self.range._absent.type is EventType.LOST:
-                self.report_loss(self.range._absent.message)
-            self.consumer = Consumer(self.range._properties, config_file=self.range._config_file,
-                                     findings=self.range._findings)
-            if is_time(self.range._start):
-                self.consumer.partitions(*self.range._topics)
-            self.range._assign(self.consumer, window_starts(
-                self.consumer, self.range._partitions, self.range._start, self.range._until))
+            self.consumer = self.range._open()
+            self.begin(self.consumer)
         while not self.consumer.ended:
             if self.poll(self.consumer):
                 return True
         lib.krc_arrow_report(self.range._builder.pointer)
         with self.consumer:
             self.range.accounts = {place: self.consumer.position(*place).read
-                                   for place in self.range._partitions}
+                                   for place in self.partitions}
         for (topic, partition), account in self.range.accounts.items():
             if missing := account.lost + account.skipped:
                 self.report_loss(f"{topic}-{partition}: {missing} offsets were lost or skipped")
@@ -163,11 +191,15 @@ class Reading:
             if event.type not in (*ROUTINE, EventType.NOTE):
                 self.report_loss(str(event))
         if code < 0:
-            failure = consumer._config.failure_of(error)
-            if failure.kind is Kind.NULL_ROWS:
-                raise errors.IncompleteError(f"{failure}; to get null there, pass allow_loss=True")
-            raise failure
+            self.report_failure(consumer._config.failure_of(error))
         return code == 1
+
+    def report_failure(self, failure: errors.Error) -> None:
+        if failure.kind is Kind.NULL_ROWS:
+            raise errors.IncompleteError(f"{failure}; to get null there, pass allow_loss=True")
+        if not (is_incomplete_end(failure) or isinstance(failure, errors.LostError)):
+            raise failure
+        self.report_loss(str(failure))
 
     def report_loss(self, what: str) -> None:
         if not self.range._allow_loss:

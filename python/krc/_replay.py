@@ -10,13 +10,15 @@ from ._calls import (Config, Path, Properties, Worker, address, exception_of, in
 from ._consumer import Consumer
 from ._findings import Findings
 from ._lists import monotonic
+from ._missing import Missing
 from ._native import lib
 from ._stats import Stats
-from ._types import EARLIEST, NO_END, Event, Progress, ReplayResult, until_time
-from ._window import WAIT, announce_future, bound, is_time, wait_ms, window_starts
+from ._types import EARLIEST, NO_END, Event, EventType, Progress, ReplayResult, until_time
+from ._window import announce_future, bound, is_time, window_starts
 
 FORMATS = ("jsonl", "raw", "segment", "parquet")
 COMPRESSIONS = (None, "gzip", "zstd", "lz4", "none")
+WAIT = "window.wait.ms"
 
 
 def replay(properties: Properties, *topics: str, to: Path, config_file: Path | None = None,
@@ -30,7 +32,7 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
            new_schema: bool = False,
            follow: bool = False, join: bool = False, recover: bool = False,
            stop: Callable[[], bool] = lambda: False, stats: Stats | None = None,
-           on_event: Callable[[Event], object] = lambda _: None,
+           on_event: Callable[[Event], object] | None = None,
            on_progress: Callable[[Progress], object] = lambda _: None,
            findings: Findings | None = None) -> list[ReplayResult]:
     """Writes topics to a folder, "sqlite:FILE" or "s3://BUCKET/PREFIX", as `krc replay` does.
@@ -38,7 +40,9 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
     After a crash, call it again: the output has the records of one undisturbed call.  It ends at
     the present end, or with `follow`, when `stop` returns true.  Callbacks run one at a time in
     any thread; an exception in one stops the replay, and is raised here.  If a partition fails, the
-    others continue, and the first Error is raised.  Lost offsets raise nothing: check `findings`.
+    others continue, and the first Error is raised.  If records are left out, it writes the rest,
+    and raises IncompleteError.  Without `on_event` and `findings`, it raises LostError at its end
+    for the losses that it has found; the next call continues after them.
     `start` and `until` are offsets or times, as in read().  With `new_schema`, it continues although a
     schema file has changed.  `time_field`, such as "value.event.time", chooses the directory of
     `partition_by` in place of the record's timestamp.  krc_replay_options in krc.h has the rest.
@@ -50,12 +54,12 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
         if until < start:
             raise errors.InvalidError("start is after until")
         properties = {**properties, "replay.start.ms": start - until_time(0)}
-    patience_ms = 0
+    patience_ms, began = None, monotonic()
     if is_time(until):
-        patience_ms = wait_ms(config := Config(properties, config_file, None))
+        config = Config(properties, config_file, None)
+        patience_ms = int(lib.krc_config_get(config.pointer, text(WAIT)))
         if not follow:
             announce_future(config, until)
-    properties, began = {**properties, WAIT: patience_ms}, monotonic()
     if join and (start, until) != (EARLIEST, NO_END):
         raise errors.InvalidError("join cannot be combined with start or until: "
                                   "a member continues at the group's offsets")
@@ -76,13 +80,29 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
     if delimiter is not None:
         options.delimiter = _native.Bytes(address(delimiter), len(delimiter))
     options.topics, options.topic_count = texts(topics), len(topics)
+    missing = Missing(takes_events=on_event is not None or findings is not None)
+
+    def take_absent(event: Event) -> None:
+        if event.type is EventType.LOST:
+            missing.note_left_out(event)
+        if on_event is not None:
+            on_event(event)
+
     if not join and not name_partitions(options, properties, config_file, topics, start, until,
-                                        stop, on_event, findings):
+                                        stop, take_absent, findings):
         return []
-    waited_ms = int((monotonic() - began) * 1000)
-    properties = {**properties, WAIT: max(0, patience_ms - waited_ms)}
-    run = Run(options, topics, stop, on_event, on_progress)
-    return run.run(Config(properties, config_file, stats._pointer if stats else None, findings))
+    if patience_ms is not None:  # the start and the end of a range share one wait
+        waited_ms = int((monotonic() - began) * 1000)
+        properties = {**properties, WAIT: max(0, patience_ms - waited_ms)}
+    run = Run(options, topics, stop, on_event or missing.note, on_progress)
+    config = Config(properties, config_file, stats._pointer if stats else None, findings)
+    try:
+        results = run.run(config)
+    except BaseException as failure:
+        missing.raise_all(failure)
+        raise
+    missing.raise_all(None)
+    return results
 
 
 def name_partitions(options: _native.ReplayOptions, properties: Properties, file: Path | None,

@@ -11,8 +11,6 @@ from ._handle import exclusive
 from ._native import lib
 from ._types import STORED, until_time
 
-WAIT = "window.wait.ms"
-WAIT_MS = 60_000
 FUTURE_SECONDS = 10  # an earlier end is waited for in silence
 OFFSET_FOR_TIME = 4  # of enum krc_offset_kind
 
@@ -39,12 +37,6 @@ def announce_future(config: Config, until: int) -> None:
             "at the present end, leave it out",
             seconds,
         )
-
-
-def wait_ms(config: Config) -> int:
-    """How long to wait for open transactions: as long as the user has said, or else a minute."""
-    given = int(lib.krc_config_get(config.pointer, text(WAIT)))
-    return given if given >= 0 else WAIT_MS
 
 
 @exclusive

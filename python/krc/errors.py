@@ -117,7 +117,7 @@ class InterruptError(Error):
 
 
 class IncompleteError(Error):
-    """The broker does not return the last offsets."""
+    """Reading has ended, but has left records out."""
     code = -21
 
 

@@ -268,6 +268,16 @@ static void mark(void)
     (number() ? put_commit : put_abort)(p, producer);
 }
 
+/* Appends the marker of an empty transaction, which has the broker's time. */
+static void stamp(void)
+{
+    enum { PRODUCER = 999 };
+    struct world_partition *p = partition();
+    size_t at = p->log.len;
+    build_marker_at(&p->log, p->end++, PRODUCER, 0, KRC_CONTROL_COMMIT, number());
+    krc_put_be32(p->log.data + at + KRC_BATCH_PREFIX, (uint32_t)p->epoch);
+}
+
 static void list_ongoing(void)
 {
     for (ongoing_count = 0; rest != NULL; ongoing_count++)
@@ -375,6 +385,7 @@ static void obey(char *line)
                  {"unmark", remove_mark},
                  {"restore-mark", restore_mark},
                  {"mark", mark},
+                 {"stamp", stamp},
                  {"trim", trim},
                  {"tier", tier},
                  {"truncate", truncate_log},

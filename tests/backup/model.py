@@ -9,7 +9,7 @@ The lines of cluster.c, in which PLACE is a topic and a partition:
     load PLACE SEGMENT-FILE END    unload PLACE TIMES (of __consumer_offsets)    deny-probes
     ongoing PRODUCER... (those that the coordinators list)    no-coordinators    unmark PLACE
     trim PLACE START    truncate PLACE END    drop PLACE OFFSET (a batch)
-    commit PLACE OFFSET [METADATA]
+    commit PLACE OFFSET [METADATA]    stamp PLACE TIME (a marker with the broker's time)
     roll-back PLACE END LEADER-EPOCH    restore-mark PLACE [TEXT]
     shrink (to one broker)    dictate-replicas    replicas TOPIC (that its creator asked for)
     deny-cluster    deny-offsets    redpanda    fence PLACE (the offset that Redpanda hides)

@@ -158,13 +158,14 @@ def test_mistakes_are_raised_at_once():
         krc.read({"log.dirs": LOGS, "decode.value": "avro"}, "txns")
 
 
-def test_a_window_waits_for_a_transaction_or_warns(caplog):
-    def offsets(more):
+def test_a_window_waits_for_a_transaction_or_fails(caplog):
+    def offsets(more, allow_loss=False):
         start, until = (datetime.fromtimestamp(s, timezone.utc) for s in (2, 9))
         records = krc.read({"bootstrap.servers": brokers.address, **more}, "t", start=start,
-                           until=until, findings=(findings := krc.Findings()))
+                           until=until, allow_loss=allow_loss,
+                           findings=(findings := krc.Findings()))
         column = pyarrow.table(records)["offset"].to_pylist()
-        return column, any(finding.name == "window-unproven" for finding in findings)
+        return column, findings.count("end-not-reached") > 0
 
     def commit_when_awaited(record):
         if "waiting up to" in record.getMessage():
@@ -174,7 +175,9 @@ def test_a_window_waits_for_a_transaction_or_warns(caplog):
         brokers.tell("create t 1")
         for ms in 1000, 2000, 3000:
             brokers.tell("produce t 0 7", ms, "k v")
-        assert offsets({"window.wait.ms": 0}) == ([], True)
+        with pytest.raises(OSError, match="open transaction"):
+            offsets({"window.wait.ms": 0})
+        assert offsets({"window.wait.ms": 0}, allow_loss=True) == ([], True)
         caplog.handler.addFilter(commit_when_awaited)
         try:
             assert offsets({}) == ([1, 2], False)

@@ -78,10 +78,16 @@ def save(scene, topic, policy="earliest"):
     path = f"{scene.folder}/{topic}-sql.db"
     properties = {"bootstrap.servers": scene.source[1], "group.id": f"{topic}-sql"}
     properties["auto.offset.reset"] = policy
+    has_failed = False
     with krc.sql.Consumer(properties, lambda: sqlite3.connect(path)) as consumer:
         consumer.subscribe(topic, until=krc.PRESENT_END)
-        consumer.run(handle)
-    return rows(path, "SELECT value FROM saved"), *rows(path, "SELECT count(*) FROM krc_losses")
+        try:
+            consumer.run(handle)
+        except krc.errors.LostError:
+            has_failed = True
+    (losses,) = rows(path, "SELECT count(*) FROM krc_losses")
+    same("whether krc.sql fails", losses > 0, has_failed)
+    return rows(path, "SELECT value FROM saved"), losses
 
 
 def run_examples(scene, policy, end):

@@ -121,7 +121,8 @@ def test_names_are_exact_and_losses_are_recorded(site):
     assert site.saved() == sorted([*range(30)] * 3)
     shutil.rmtree(site.folder)
     write_log(site.folder, "t", ["99"])
-    site.run()
+    with pytest.raises(errors.LostError, match="recreated"):
+        site.run()
     losses = site.query("SELECT group_id, from_offset, to_offset, reason FROM krc_losses")
     assert losses == [(GROUP, 10, None, "recreated")] and site.saved()[90:] == [99]
 

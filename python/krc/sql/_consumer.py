@@ -22,6 +22,7 @@ from .. import (
 )
 from .. import Consumer as KafkaConsumer
 from ._bad_records import Handler, OnBad
+from ._ending import Ending
 from ._failures import WrongFunction
 from ._fetching import Fetching
 from ._log import explain
@@ -113,7 +114,7 @@ class Consumer(Generic[Connection]):
         self.__source = Source(cast(Properties, properties), config_file, token)
         self.__is_member: bool | None = None  # None: there are no topics yet
         self.__is_stopped = self.__is_closed = False
-        self.__running = threading.Lock()
+        self.__running, self.__ending = threading.Lock(), Ending()
         self.__registry_guard = RegistryGuard()
         self.__consumer_stats = stats or Stats()  # it knows the age of each fetch
         self.__consumer = KafkaConsumer(
@@ -151,6 +152,7 @@ class Consumer(Generic[Connection]):
         self.__consumer.join(topics := flattened(names))
         self.__source.names += topics
         self.__is_member = True
+        self.__ending.has_end = not self.__source.is_cluster
 
     def subscribe(self, *names: str | Iterable[str], until: int = NO_END) -> None:
         """Reads all partitions without joining the group.  With until=krc.PRESENT_END, run() ends
@@ -159,6 +161,7 @@ class Consumer(Generic[Connection]):
         self.__consumer.subscribe(topics, start=LATEST, until=until)  # until it has read the rows
         self.__source.names += topics
         self.__is_member = False
+        self.__ending.has_end &= until != NO_END or not self.__source.is_cluster
 
     def run(
         self,
@@ -176,6 +179,10 @@ class Consumer(Generic[Connection]):
         never twice as many.  A smaller transaction begins no sooner than `interval_seconds` after
         the previous one, except in a backlog and at the end.  Only what the handler writes through
         `db` is saved exactly once.
+
+        Lost records get a row in krc_losses, and the run continues.  A run with an end saves all
+        that it can, and then raises LostError, once, or IncompleteError if it has left records out,
+        or the error of a partition that has failed.
 
         If the handler raises an exception, run() rolls back and raises it; the next run delivers
         the records again.  After a lost connection, a deadlock or a timeout, run() retries for
@@ -234,11 +241,11 @@ class Consumer(Generic[Connection]):
             if bridge and self.__is_closed:  # `async with` has ended before the task began
                 return
             consumer, source, connect = self.__consumer, self.__source, self.__connect
-            starts = Starts(source, self.__is_member)
+            starts, stats = Starts(source, self.__is_member), self.__stats
             choice: GroupOffsets = self.__group_offsets or (None if self.__is_member else "ignore")
             fetching = Fetching(self.__consumer_stats, source.fetch_wait_seconds, now)
             self.__progress = Progress(
-                consumer, source, starts, self.__stats, choice, self.__is_member, fetching
+                consumer, source, starts, stats, choice, self.__is_member, fetching, self.__ending
             )
             Run(
                 consumer,
@@ -249,7 +256,7 @@ class Consumer(Generic[Connection]):
                 None if on_bad is None else awaited(on_bad, bridge),
                 settings,
                 source.max_poll_records,
-                self.__stats,
+                stats,
                 self.__registry_guard,
                 is_stopped=lambda: self.__is_stopped or bool(bridge and bridge.is_cancelled),
                 wait_for_tasks=bridge.wait_for_tasks if bridge else None,

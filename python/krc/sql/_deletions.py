@@ -1,10 +1,9 @@
 """Finds subscribed topics that were deleted, whose unread records no consumer can report."""
 
-import contextlib
-import re
 from collections.abc import Callable, Collection, Iterable, Mapping
 
 from .. import Consumer, errors
+from ._ending import Ending, matching
 from ._failures import Doubt, log
 from ._group import Group
 from ._losses import UNREAD
@@ -19,11 +18,7 @@ MESSAGE = "the topic was deleted, with any records from this offset on"
 
 
 def is_subscribed(topic: str, names: Collection[str]) -> bool:
-    for name in names:
-        with contextlib.suppress(re.error):  # libkrc has accepted the pattern
-            if topic == name or (name.startswith("^") and re.search(name, topic)):
-                return True
-    return False
+    return topic in names or bool(matching([topic], names))
 
 
 def record(rows: Mapping[Place, Row], lost: Collection[Place], tables: Tables) -> dict[Place, Row]:
@@ -43,13 +38,15 @@ class Deletions:
         group: Group,
         is_member: bool,
         complete_row: Callable[[Place], Row | None],
+        ending: Ending,
     ) -> None:
         self._consumer, self._source, self._group = consumer, source, group
-        self._complete_row = complete_row
+        self._complete_row, self._ending = complete_row, ending
         self._revoked: dict[Place, Row | None] = {}  # the results of complete_row() at that time
         self._reviews_max = 3 if is_member else 2
         self._missed: dict[tuple[Place, Row], int] = {}  # how many reviews have found no topic
         self._foreign: dict[Place, Row] = {}  # these topics may never have been in this cluster
+        self._denied: set[str] = set()  # at the last review
 
     def is_gone(self, place: Place, row: Row) -> bool:
         return row.token.startswith(RECORDED) or (place, row) in self._missed
@@ -87,7 +84,18 @@ class Deletions:
         samples = [x for x in dict(ours.keys()).items() if is_subscribed(x[0], self._source.names)]
         suspects = [topic for (topic, _), at in self._group.offsets(samples).items() if not at]
         gone = {topic for topic in suspects if not partitions_of(self._consumer, topic)}
-        return {place: row for place, row in ours.items() if place[0] in gone}
+        denied = self._source.find_denied(gone) if gone else set()
+        for topic in () if self._ending.has_end else sorted(denied - self._denied):
+            log.warning('waiting for the topic "%s", which the cluster now denies', topic)
+        self._denied = denied
+        return {place: row for place, row in ours.items() if place[0] in gone - denied}
+
+    def judge_patterns(self, rows: Mapping[Place, Row]) -> None:
+        """At the end of a run, looks for the stored topics that its patterns have not found."""
+        stored = {topic for (topic, _), row in rows.items() if not row.token.startswith(RECORDED)}
+        readable = {topic for topic, _ in self._consumer.assignment()}
+        if unread := matching(stored - readable, self._source.names):
+            self._ending.note_denied(self._source.find_denied(unread), readable)
 
     def _of_this_cluster(self, rows: dict[Place, Row]) -> dict[Place, Row]:
         """A service may wait in a new cluster for a restore.  Any topic shows where it is."""

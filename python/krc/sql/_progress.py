@@ -22,6 +22,7 @@ from .. import (
 )
 from ._database import Database
 from ._deletions import Deletions
+from ._ending import Ending
 from ._fetching import Fetching
 from ._group import Group
 from ._losses import UNREAD, losses_of, vanished_rows
@@ -53,6 +54,7 @@ class Progress:
         group_offsets: GroupOffsets,
         is_member: bool,
         fetching: Fetching,
+        ending: Ending,
     ) -> None:
         self._consumer, self._source, self.starts, self._stats = consumer, source, starts, stats
         self.rows: dict[Place, Row] = {}  # of the placed partitions, as this member last saw them
@@ -60,11 +62,13 @@ class Progress:
         self.losses: list[Loss] = []
         self.moving: dict[Place, Row] = {}  # the rows of a transaction that has not committed
         self.must_place = True
-        self.fetching = fetching
+        self.fetching, self.ending = fetching, ending
         self._has_saved = False  # since the last copy to the group
         self._group = Group(consumer)
         self._placing = Placing(source, self._group, starts, group_offsets)
-        self._deletions = Deletions(consumer, source, self._group, is_member, self._complete_row)
+        self._deletions = Deletions(
+            consumer, source, self._group, is_member, self._complete_row, ending
+        )
 
     # ---- What the consumer delivers
 
@@ -197,6 +201,7 @@ class Progress:
         batches = list(self.batches)  # the handler may change its list
         work = (lambda: call(tables.database, batches)) if batches else None
         token = tables.save(work, moves, losses, token=token)
+        self.ending.note_recorded(losses)
         for place, (_, at) in moves.items():
             self._set_row(place, Row(at, token))
         self.batches, self.losses, self.moving, self._has_saved = [], [], {}, True
@@ -218,6 +223,10 @@ class Progress:
             in_one_thread(lambda: self._continue_at(new))
         self.must_place = False
         return bool(new)
+
+    def judge_end(self, tables: Tables) -> None:
+        if self._source.is_cluster and any(name.startswith("^") for name in self._source.names):
+            self._deletions.judge_patterns(tables.read())
 
     def _continue_at(self, rows: dict[Place, Row]) -> None:
         for place, row in rows.items():

@@ -6,7 +6,7 @@ import time
 from collections.abc import Callable
 from dataclasses import dataclass
 
-from .. import Batch, Consumer, Stats, errors
+from .. import Batch, Consumer, Kind, Stats, errors
 from ._bad_records import BadRecords, Handler, OnBad
 from ._database import Database
 from ._failures import Cause, Doubt, Overtaken, TryLater
@@ -118,6 +118,7 @@ class Run:
                 raise
             finally:
                 self._disconnect(is_reusable=True)
+        self.progress.ending.check()
 
     def _attempt(self) -> bool:
         """Returns whether the run is over."""
@@ -152,6 +153,8 @@ class Run:
                 self._sleep(WAIT_SECONDS)  # polls return at once
             has_ended = has_ended and not has_sought and not progress.starts.is_waiting
             progress.copy_to_group(progress.rows, is_stopped or has_ended)
+            if has_ended:
+                progress.judge_end(self._connected())
         if is_due:
             self._review_at = time.monotonic() + REVIEW_SECONDS
         return is_stopped or has_ended
@@ -251,7 +254,8 @@ class Run:
                     break
         except errors.Error as error:
             topic, partition = error.topic, error.partition
-            if topic is None or partition is None or progress.is_placed((topic, partition)):
+            is_ours = topic is None or partition is None or progress.is_placed((topic, partition))
+            if (is_ours or error.kind is Kind.END_INCOMPLETE) and not progress.ending.defers(error):
                 return error
         if not progress.rows and not progress.starts.is_waiting:
             # A subscription's first partitions raise no event.
@@ -322,7 +326,9 @@ class Run:
             while time.monotonic() < deadline and self.consumer.poll(NAP_SECONDS):
                 pass
         except errors.Error as error:
-            if error.partition is None:
+            if error.kind is Kind.END_INCOMPLETE:
+                self.progress.ending.defers(error)
+            elif error.partition is None:
                 raise
 
     def _sleep(self, seconds: float) -> None:

@@ -4,7 +4,7 @@ import contextlib
 import os
 import re
 import threading
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor, wait
 from typing import TypeVar
 
@@ -12,6 +12,7 @@ from .. import (
     STORED,
     Checkpoint,
     Consumer,
+    Kind,
     Properties,
     TokenSource,
     errors,
@@ -96,13 +97,30 @@ class Source:
 
                 folder = stack.enter_context(tempfile.TemporaryDirectory())
                 properties["offset.store.file"] = f"{folder}/empty.db"
-            with Consumer(properties, config_file=self._file, token=self._token) as scout:
+            stack.enter_context(ignoring_the_end())
+            with Consumer(
+                properties, config_file=self._file, token=self._token, on_event=lambda _: None
+            ) as scout:
                 try:
                     yield scout
                 except TEMPORARY_ERRORS as error:
                     if not self.is_cluster:
                         raise
                     raise Doubt(error) from error
+
+    def find_denied(self, topics: Collection[str]) -> set[str]:
+        """A consumer with a pattern asks for all topics, and Kafka omits denied topics from that
+        list, like deleted ones.  Only a request by name tells them apart."""
+        denied = set()
+        with self.scout() as scout:
+            for topic in topics:
+                try:
+                    partitions_of(scout, topic)
+                except errors.RefusedError as error:
+                    if error.kind is not Kind.TOPIC_DENIED:
+                        raise
+                    denied.add(topic)
+        return denied
 
     def find_truncated(self, places: Iterable[Place]) -> set[Place]:
         """Returns the partitions whose logs were truncated below the group's offsets."""
@@ -128,6 +146,16 @@ class Source:
             return 0
         with self.scout() as scout:
             return len(partitions_of(scout, topic))
+
+
+@contextlib.contextmanager
+def ignoring_the_end() -> Iterator[None]:
+    """A scout wants no records, so it misses none."""
+    try:
+        yield
+    except errors.IncompleteError as error:
+        if error.kind is not Kind.END_INCOMPLETE:
+            raise
 
 
 def in_one_thread(

@@ -1,5 +1,6 @@
 """Jobs that end with status 0, but have left something out.  Each must warn, even with -q."""
 
+import contextlib
 import functools
 import json
 import sqlite3
@@ -13,7 +14,17 @@ from workplace import DAY_MS, expect_line
 
 
 def warnings_of(findings):
-    return [(found.name, found.topic) for found in findings if found.name != "note"]
+    return sorted({(found.name, found.topic) for found in findings if found.name != "note"})
+
+
+@contextlib.contextmanager
+def incomplete(topic):
+    named = None
+    try:
+        yield
+    except krc.errors.IncompleteError as error:
+        named = error.topic
+    same("the topic that IncompleteError names", topic, named)
 
 
 def a_topic_is_misspelt_or_denied(place):
@@ -22,18 +33,19 @@ def a_topic_is_misspelt_or_denied(place):
         place.send(topic, "abc")
     for other in "app-paymnets", "salaries":
         findings = krc.Findings()
-        with krc.Consumer(place.properties(), findings=findings) as consumer:
+        with incomplete(other), krc.Consumer(place.properties(), findings=findings) as consumer:
             consumer.subscribe("app-orders", other, start=krc.EARLIEST, until=krc.PRESENT_END)
             same(f"records beside {other}", 3, sum(map(len, consumer)))
-        same(f"findings of {other}", [("left-out", other)], warnings_of(findings))
+        same(f"findings of {other}", [("end-not-reached", other)], warnings_of(findings))
 
         findings = krc.Findings()
         properties = place.properties() | {"group.id": f"app-{other}"}
         connect = functools.partial(sqlite3.connect, place.folder / f"{other}.db")
         with krc.sql.Consumer(properties, connect, findings=findings) as service:
             service.subscribe("app-orders", other, until=krc.PRESENT_END)
-            service.run(lambda db, batches: None)
-        same(f"krc.sql's findings of {other}", [("left-out", other)], warnings_of(findings))
+            with incomplete(other):
+                service.run(lambda db, batches: None)
+        same(f"krc.sql's findings of {other}", [("end-not-reached", other)], warnings_of(findings))
 
 
 def a_transaction_is_stuck(place):
@@ -52,9 +64,10 @@ def a_transaction_is_stuck(place):
         expect_line(place.run(f"{job} -t app-stuck -q"), 0, warning, "3 days old")
     for until in krc.PRESENT_END, 30:
         findings = krc.Findings()
-        table = krc.read(place.properties(), "app-stuck", until=until, findings=findings)
+        properties = place.properties() | {"window.wait.ms": 500}
+        table = krc.read(properties, "app-stuck", until=until, allow_loss=True, findings=findings)
         same(f"rows until {until}", 10, place.count_rows(table))
-        same(f"findings until {until}", [("left-out", "app-stuck")], warnings_of(findings))
+        same(f"findings until {until}", [("end-not-reached", "app-stuck")], warnings_of(findings))
     expect_line(place.run("backup {operator} -t app-stuck -q --to {dir}/stuck-backup"), 0)
     for flags in "-p 0 --until 10", "-e --isolation-level read_uncommitted":
         expect_line(place.run(f"read {{app}} -t app-stuck -q {flags}"), 0)

@@ -6,6 +6,7 @@ Each way returns the names of its findings, and its status.
 import contextlib
 import json
 import subprocess
+import tempfile
 from dataclasses import dataclass, field
 
 import krc
@@ -33,7 +34,7 @@ def words_of(job):
             "-o",
             "earliest" if second == str(krc.EARLIEST) else second,
         ],
-        "until": ["read", "-t", first, "-o", "0", "--until", f"@{second}"],
+        "moment": ["read", "-t", first, "-o", f"@{second}", "--until", f"@{second[:-1]}1"],
         "jsonl": ["replay", "-t", first, "--to", second],
         "parquet": ["replay", "-t", first, "--to", second, "--format", "parquet"],
         "backup": ["backup", "-t", first, "--to", second],
@@ -76,10 +77,10 @@ def by_c(job):
     return set(done.stdout.split()), done.returncode
 
 
-def read(job, findings, start, until):
+def read(job, findings):
     with krc.Consumer(job.properties, findings=findings) as consumer:
         for place in consumer.partitions(job.first):
-            consumer.assign(*place, start=start, until=until)
+            consumer.assign(*place, start=job.second, until=krc.PRESENT_END)
         while not consumer.ended:
             with contextlib.suppress(krc.Error):
                 consumer.poll(0.1)
@@ -104,9 +105,12 @@ def by_python(job):
     with contextlib.suppress(krc.Error):
         match job.verb:
             case "read":
-                read(job, findings, job.second, krc.PRESENT_END)
-            case "until":
-                read(job, findings, 0, krc.until_time(job.second))
+                read(job, findings)
+            case "moment":  # a range of one millisecond, from a time that ends with 0
+                start, until = krc.until_time(job.second), krc.until_time(job.second + 1)
+                with tempfile.TemporaryDirectory() as to:
+                    bounds = {"start": start, "until": until}
+                    krc.replay(job.properties, job.first, to=to, findings=findings, **bounds)
             case "jsonl" | "parquet":
                 krc.replay(
                     job.properties, job.first, to=job.second, format=job.verb, findings=findings

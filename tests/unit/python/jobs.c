@@ -42,14 +42,14 @@ static int list_partitions(char *topic)
     return 0;
 }
 
-static int read_topic(char *topic, const char *start, int64_t until)
+static int read_topic(char *topic, const char *start)
 {
     struct krc_event event;
     krc_batch *batch;
     TRY(list_partitions(topic));
     for (size_t i = 0; i < partition_count; i++)
-        TRY(krc_assign(consumer, topic, partitions[i].partition, strtoll(start, NULL, 10), until,
-                       &error));
+        TRY(krc_assign(consumer, topic, partitions[i].partition, strtoll(start, NULL, 10),
+                       KRC_PRESENT_END, &error));
     while (!krc_ended(consumer)) {
         if (krc_poll(consumer, 100, &batch) < 0)
             krc_findings_add_error(findings, krc_last_error(consumer));
@@ -58,6 +58,15 @@ static int read_topic(char *topic, const char *start, int64_t until)
             krc_findings_add_event(findings, &event);
     }
     return 0;
+}
+
+static int find_start(char *topic, const char *since_ms)
+{
+    struct krc_offset_query query = {topic, 0, KRC_OFFSET_FOR_TIME,
+                                     .timestamp_ms = strtoll(since_ms, NULL, 10)};
+    TRY(list_partitions(topic));
+    return krc_list_window_starts(consumer, &query, 1, KRC_UNTIL_TIME(query.timestamp_ms + 1),
+                                  &error);
 }
 
 static int replay_as(enum krc_replay_format format, char *topic, const char *to)
@@ -167,9 +176,8 @@ static int run(const char *verb, char *first, char *second, char **properties)
         *value = '\0';
         TRY(krc_config_set(config, *properties, value + 1, &error));
     }
-    return strcmp(verb, "read") == 0 ? read_topic(first, second, KRC_PRESENT_END)
-           : strcmp(verb, "until") == 0
-               ? read_topic(first, "0", KRC_UNTIL_TIME(strtoll(second, NULL, 10)))
+    return strcmp(verb, "read") == 0        ? read_topic(first, second)
+           : strcmp(verb, "moment") == 0    ? find_start(first, second)
            : strcmp(verb, "jsonl") == 0     ? replay_as(KRC_REPLAY_JSONL, first, second)
            : strcmp(verb, "parquet") == 0   ? replay_as(KRC_REPLAY_PARQUET, first, second)
            : strcmp(verb, "backup") == 0    ? back_up(first, second)

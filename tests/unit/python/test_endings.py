@@ -1,4 +1,4 @@
-"""A run that ends warns of what it has left out, and -q hides only what leaves the result whole."""
+"""A run with an end fails if it leaves records out; -q hides only what leaves the result whole."""
 
 import asyncio
 import functools
@@ -14,7 +14,7 @@ from logs import TIME, Record, write_log
 from scripted import Scripted
 
 command = functools.partial(logs.krc, text=True)
-STUCK = "t-0: reading has stopped at offset 10, because 11 offsets wait behind an open transaction"
+STUCK = "t-0: reading has stopped at offset 10, because 12 offsets wait behind a transaction"
 
 
 def produce(brokers, count, producer=0, ms=TIME, topic="t", key="k"):
@@ -27,6 +27,7 @@ def block(brokers, ms=TIME):
     produce(brokers, 10)
     produce(brokers, 1, 7, ms)
     produce(brokers, 10)
+    brokers.tell("stamp t 0", ms)
     return "-q", "-b", brokers.address, "-t", "t"
 
 
@@ -42,28 +43,29 @@ def consume(brokers, *topics):
 # ---- The end of a run
 
 
-def test_an_old_transaction_gets_one_warning(brokers, tmp_path):
+def test_a_stuck_transaction_gets_one_line(brokers, tmp_path):
     source = block(brokers)
     for job in ("replay", "--to", tmp_path / "out"), ("read", "-e", "--tail", 3):
-        (line,) = command(*job, *source, "--strict", "--timeout-ms", 700).stderr.splitlines()
+        (line,) = command(*job, *source, "--timeout-ms", 700, status=3).stderr.splitlines()
         assert STUCK in line
 
 
 @pytest.mark.parametrize("is_async", [False, True])
-def test_a_short_timeout_waits_for_the_warning(brokers, caplog, is_async):
+def test_a_short_timeout_waits_for_the_verdict(brokers, is_async):
     block(brokers)
-    with krc.Consumer({"bootstrap.servers": brokers.address}) as consumer:
+    consumer = krc.Consumer({"bootstrap.servers": brokers.address})
+    with pytest.raises(krc.errors.IncompleteError, match=STUCK), consumer:
         consumer.subscribe("t", start=krc.EARLIEST, until=krc.PRESENT_END)
         assert len(consumer.poll()) == 10
         assert (asyncio.run(consumer.poll_async(0.7)) if is_async else consumer.poll(0.7)) is None
-        assert consumer.ended and STUCK in caplog.text
+        assert consumer.ended
 
 
 def test_its_warning_names_the_offsets_that_wait(brokers):
-    done = command("read", "-e", *block(brokers), "--log-format=json")
+    done = command("read", "-e", *block(brokers), "--log-format=json", status=3)
     said = json.loads(done.stderr)
     fields = [said[name] for name in ("finding", "partition", "from", "to")]
-    assert fields == ["left-out", 0, 10, 21]
+    assert fields == ["end-not-reached", 0, 10, 22]
 
 
 @pytest.mark.parametrize("minutes", [0, 15])
@@ -93,9 +95,10 @@ def test_a_topic_is_missing_or_denied(brokers, denial):
     produce(brokers, 3)
     if denial:
         brokers.tell(denial)
-    count, (warning,) = consume(brokers, "t", "other")
-    assert (count, warning.topic, warning.kind) == (3, "other", krc.Kind.END_INCOMPLETE)
-    assert ("grant Read" if denial else "does not exist") in warning.message
+    cause = "grant Read" if denial else "does not exist"
+    with pytest.raises(krc.errors.IncompleteError, match=cause) as raised:
+        consume(brokers, "t", "other")
+    assert (raised.value.topic, raised.value.kind) == ("other", krc.Kind.END_INCOMPLETE)
 
 
 def test_a_replay_by_pattern_has_lost_a_topic(brokers, tmp_path):
@@ -107,8 +110,8 @@ def test_a_replay_by_pattern_has_lost_a_topic(brokers, tmp_path):
     brokers.tell("delete t3")
     assert replay("-t", "^t").stderr == ""
     brokers.tell("deny Describe t2")
-    (line,) = replay("-t", "^t").stderr.splitlines()
-    assert line.startswith("krc: t2: the output contains this topic")
+    (line,) = replay("-t", "^t", status=3).stderr.splitlines()
+    assert line.startswith("krc: t2: an earlier run has read this topic")
     assert replay("-t", "^t[13]").stderr == replay("-t", "t1").stderr == ""
 
 

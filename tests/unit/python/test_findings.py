@@ -17,7 +17,7 @@ from pathlib import Path
 import krc
 import pytest
 from findings_jobs import Job, by_c, by_command, by_python
-from logs import BUILD, krc_on_terminal
+from logs import BUILD, TIME, krc_on_terminal
 from logs import krc as command
 from scripted import Scripted
 from written_logs import Log, Record, write_logs
@@ -277,8 +277,12 @@ def policy_unknown(s):
 def window_unproven(s):
     brokers = s.stack.enter_context(Scripted(BUILD / "tests/backup/cluster"))
     brokers.tell("create t 1")
-    brokers.tell("produce t 0 7 1000 k v")
-    return Job("until", "t", 2000, {"bootstrap.servers": brokers.address, "window.wait.ms": 0})
+    brokers.tell("set t retention.ms 3600000")
+    brokers.tell("set t retention.bytes -1")
+    for later_ms in 0, 5:
+        brokers.tell("produce t 0 0", TIME + later_ms, "k v")
+    brokers.tell("trim t 0 1")
+    return Job("moment", "t", TIME, {"bootstrap.servers": brokers.address})
 
 
 @row(0)
@@ -515,7 +519,8 @@ def test_only_what_was_asked_for_counts(scene):
 
 def test_an_absent_partition_is_an_event_in_python(scene):
     job, events = ROWS["partition-missing"][0](scene), []
-    krc.replay(job.properties, "t", to=scene.out, on_event=events.append)
+    with pytest.raises(krc.errors.IncompleteError, match="no directory for t-1"):
+        krc.replay(job.properties, "t", to=scene.out, on_event=events.append)
     assert [
         (one.topic, one.partition, one.to_offset)
         for one in events

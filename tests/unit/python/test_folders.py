@@ -94,7 +94,8 @@ def test_a_callback_may_use_the_consumer(source, action, first):
 
 
 def test_an_error_says_where_and_the_other_partitions_continue(damaged):
-    with krc.Consumer(damaged) as consumer:
+    consumer = krc.Consumer(damaged)
+    with pytest.raises(krc.errors.IncompleteError, match="txns-0"), consumer:
         consumer.subscribe("txns")
         with pytest.raises(krc.errors.CorruptError, match="txns-0") as caught:
             list(consumer)

@@ -8,8 +8,13 @@ import pytest
 import krc
 
 PARTITIONS, RECORDS, SLICE = 8, 20, 5
-PROPERTIES = {"max.poll.records": SLICE, "buffered.max.bytes": 100_000, "fetch.max.bytes": 30_000,
-              "max.partition.fetch.bytes": 30_000, "fetch.max.wait.ms": 5}
+PROPERTIES = {
+    "max.poll.records": SLICE,
+    "buffered.max.bytes": 100_000,
+    "fetch.max.bytes": 30_000,
+    "max.partition.fetch.bytes": 30_000,
+    "fetch.max.wait.ms": 5,
+}
 
 
 @pytest.mark.parametrize("producer", [0, 7])

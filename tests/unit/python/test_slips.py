@@ -37,32 +37,32 @@ def batches_of(consumer):
 
 
 @pytest.mark.parametrize("wrap", [iter, batches_of, lambda it: (batch for batch in it)])
-def test_a_generator_that_outlives_its_with_gets_a_warning(source, caplog, wrap):
+def test_a_generator_that_outlives_its_with_fails(source, wrap):
     with krc.Consumer(source) as consumer:
         consumer.subscribe("txns")
         batches = wrap(consumer)
-    assert list(batches) == [] and consumer.poll(0) is None
-    [warning] = warnings_in(caplog)
-    assert "the consumer is closed" in warning
+    for read in lambda: list(batches), consumer.poll, lambda: aiter(consumer):
+        with pytest.raises(krc.errors.StateError, match="the consumer is closed"):
+            read()
 
 
-def test_an_asynchronous_generator_gets_that_warning_too(source, caplog):
+def test_an_asynchronous_generator_fails_too(source):
     async def main():
         async with krc.Consumer(source) as consumer:
             consumer.subscribe("txns")
             batches = (batch async for batch in consumer)
         return [batch async for batch in batches]
 
-    assert asyncio.run(main()) == []
-    assert len(warnings_in(caplog)) == 1
+    with pytest.raises(krc.errors.StateError, match="the consumer is closed"):
+        asyncio.run(main())
 
 
 def test_closing_may_end_a_loop(source, caplog):
     with krc.Consumer(source) as consumer:
         consumer.subscribe("txns")
+        other = threading.Thread(target=list, args=[iter(consumer)])
         for _ in consumer:
             consumer.close()
-    other = threading.Thread(target=list, args=[consumer])
     other.start()
     other.join()
     assert consumer.ended and warnings_in(caplog) == []

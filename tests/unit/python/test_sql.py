@@ -71,7 +71,9 @@ def test_latest_chooses_only_the_first_start(site):
     assert site.catch_up() == []
     site.produce(2)
     site.tell("trim t 0 30")
-    assert site.catch_up() == [*range(30, 40)]
+    with pytest.raises(errors.LostError):
+        site.catch_up()
+    assert site.saved() == [*range(30, 40)]
     assert site.query("SELECT from_offset, to_offset FROM krc_losses") == [(20, 30)]
 
 
@@ -79,7 +81,9 @@ def test_latest_chooses_only_the_first_start(site):
 def test_only_a_start_at_the_offset_of_a_group_can_have_lost_records(site, offset, losses):
     site.tell("commit t 0", offset)
     site.tell("trim t 0 10")
-    assert site.catch_up() == [*range(10, 20)]
+    with pytest.raises(errors.LostError) if losses else contextlib.nullcontext():
+        site.catch_up()
+    assert site.saved() == [*range(10, 20)]
     assert site.query("SELECT from_offset, to_offset FROM krc_losses") == losses
 
 
@@ -129,7 +133,10 @@ def test_a_partition_that_a_recreated_topic_lacks_is_recorded_once(site):
     for line in "delete t", "create t 1", "topic-id t 9", "grow t 2", "produce t 1 0 0 k v":
         site.tell(line)
         if line.startswith(("topic-id", "produce")):
-            site.catch_up()
+            with (
+                pytest.raises(errors.LostError) if "topic-id" in line else contextlib.nullcontext()
+            ):
+                site.catch_up()
             losses = site.query("SELECT partition_id, from_offset, reason FROM krc_losses")
             assert losses == [(0, 20, "recreated"), (1, 1, "recreated")]
     assert len(site.saved()) == 22

@@ -66,7 +66,8 @@ def test_the_token_stops_a_late_member_if_its_offset_recurs(site):
         for line in "delete t", "create t 1", "topic-id t 9":
             site.tell(line)
         site.produce(2)
-        site.catch_up()  # the row is at 20 again
+        with pytest.raises(errors.LostError):
+            site.catch_up()  # the row is at 20 again
         save(db, batches)
 
     site.catch_up()

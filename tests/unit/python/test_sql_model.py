@@ -211,7 +211,7 @@ class World:
             consumer.subscribe("t", until=krc.PRESENT_END)
         else:
             consumer = self.idle.pop(self.random.randrange(len(self.idle)))
-        with contextlib.suppress(Killed):
+        with contextlib.suppress(Killed, krc.errors.LostError):  # the judge checks krc_losses
             records = self.random.choice([1, 4, 500])
             consumer.run(save, records, on_bad=set_aside if self.has_bad_records else None)
         self.idle.append(consumer)

@@ -501,7 +501,10 @@ def test_other_partitions_do_not_vanish(stage, why):
     stage.set_rows({("t", 2): 7})
     if why == "a directory":
         stage.properties = {"log.dirs": "logs", "group.id": "g"}
-    stage.run(lambda: stage.announce("RECREATED", A if why == "a directory" else B, 2, 0))
+        with pytest.raises(errors.LostError):
+            stage.run(lambda: stage.announce("RECREATED", A, 2, 0))
+    else:
+        stage.run(lambda: stage.announce("RECREATED", B, 2, 0))
     assert stage.rows()["t", 2] == 7
 
 

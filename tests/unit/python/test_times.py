@@ -1,4 +1,5 @@
 """Each caller turns a time into the offset that a plain scan finds, in each kind of source."""
+import contextlib
 import json
 import random
 import time
@@ -21,13 +22,22 @@ def sources_of(log, brokers, directory, archives=ARCHIVES):
     brokers.tell("load t 0", log.write(directory / "log"), log.end)
     for name in archives:
         logs.krc("replay", "-d", directory / "log", "--to", directory / name, *ARCHIVES[name])
-    return {"cluster": {"bootstrap.servers": brokers.address, "max.partition.fetch.bytes": 1024},
+    return {"cluster": {"bootstrap.servers": brokers.address, "max.partition.fetch.bytes": 1024,
+                        "window.wait.ms": 0},
             **{name: {"log.dirs": directory / name} for name in ("log", *archives)}}
 
 
 def run(source, *words, status=0):
     flags = [f"-X{name}={value}" for name, value in source.items()]
-    return logs.krc(*words, "-t", "t", *flags, text=True, status=status)
+    allowed = status if isinstance(status, tuple) else (status,)
+    done = logs.krc(*words, "-t", "t", *flags, text=True, status=None)
+    assert done.returncode in allowed, done.stderr
+    return done
+
+
+def is_blocked(log):
+    """A run may then end incomplete, at the open transaction."""
+    return log.visible_end() < log.end
 
 
 def read(source, *words, status=0):
@@ -48,7 +58,8 @@ def test_consumers_agree_with_a_scan(seed, brokers, tmp_path):
     level = {} if committed else {"isolation.level": "read_uncommitted"}
     sources = sources_of(log, brokers, tmp_path, ARCHIVES if committed else ["all-segments"])
     for name, source in sources.items():
-        with krc.Consumer(source | level) as consumer:
+        accepted = [krc.errors.IncompleteError] * (committed and is_blocked(log))
+        with contextlib.suppress(*accepted), krc.Consumer(source | level) as consumer:
             consumer.partitions("t")
             for moment in (TIME - 99, *draw.sample(range(TIME, TIME + 420), 10), TIME + 5000):
                 first, found = log.first_at(moment, committed), consumer.offset_for_time(
@@ -66,17 +77,18 @@ def test_commands_agree_with_a_scan(log, brokers, tmp_path):
     wanted = log.between(log.first_at(start), log.first_at(until))
     rest = log.between(log.first_at(start), log.end)
     bounds = "-o", f"@{start}", "--until", f"@{until}"
+    status = (0, 3) if is_blocked(log) else 0
     for name, source in sources_of(log, brokers, tmp_path).items():
         store, output = ("--store", tmp_path / f"{name}.db", "-g", "g"), tmp_path / f"{name}.out"
-        assert wanted and read(source, *bounds) == wanted, name
-        run(source, "replay", *bounds, "--strict", "--to", output)
+        assert wanted and read(source, *bounds, status=status) == wanted, name
+        run(source, "replay", *bounds, "--strict", "--to", output, status=status)
         assert read({"log.dirs": output}) == wanted, name
         found = json.loads(run(source, "offsets", "at", f"@{start}", "-J").stdout)["offset"]
         assert log.between(found, log.end) == rest, name
         read(source, *store, "-c1")
         run(source, "offsets", "reset", *store, "--to-datetime", "2023-11-14T22:13:20.180Z",
             "--execute")
-        assert read(source, *store) == rest, name
+        assert read(source, *store, status=status) == rest, name
 
 
 def test_a_restore_of_a_range(brokers, tmp_path):

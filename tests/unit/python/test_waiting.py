@@ -96,9 +96,10 @@ def test_a_signal_handler_at_each_moment_of_a_poll(source, closes):
     for moment in itertools.count():
         with krc.Consumer({"log.dirs": source["log.dirs"] + "/txns-0"}) as consumer:
             consumer.assign("txns", 0)
+            batches = iter(consumer)
             if not poll_with_handler(consumer, moment, consumer.close if closes else lambda: 1 / 0):
                 break
-            assert sum(map(len, consumer)) == (0 if closes else 106)
+            assert sum(map(len, batches)) == (0 if closes else 106)
     assert moment > 5
 
 

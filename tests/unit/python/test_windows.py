@@ -95,6 +95,8 @@ def replay_in_python(properties, start, until, to, meanwhile):
     try:
         bounds = {"start": moment(start), "until": moment(until)}
         krc.replay(properties, "t", to=to, findings=findings, **bounds)
+    except krc.errors.IncompleteError:
+        return True
     finally:
         logger.removeFilter(watch)
     return any(finding.name == "window-unproven" for finding in findings)
@@ -132,10 +134,11 @@ def test_an_end_to_come_waits_when_it_has_come(t):
     assert t.export("read", T0, soon, lambda: t.finish(7)) == ([0], False)
 
 
-def test_a_transaction_that_stays_open_is_a_warning(t):
+def test_a_transaction_that_stays_open_fails_the_run(t):
     t.produce(T0, 7)
     words = "read", "-qtt", "-b", t.address, f"-o@{T0 + 1}", f"--until=@{T0 + 2}"
-    assert command(*words, "-Xwindow.wait.ms=200", text=True).stderr.count("open transaction") == 1
+    said = command(*words, "-Xwindow.wait.ms=200", text=True, status=3).stderr
+    assert said.count("open transaction") == 1
     assert not command(*words, "--isolation-level=read_uncommitted", "--strict").stderr
 
 
