@@ -46,7 +46,7 @@ int main(int argc, char **argv)
     }
     krc_close(consumer);
     if (rc < 0)
-        errx(1, "%s", error.message);
+        errx(rc == KRC_E_INCOMPLETE ? 3 : 1, "%s", error.message);
     printf("%llu records, checksum %016llx\n", (unsigned long long)count, (unsigned long long)sum);
     if (fflush(stdout) != 0 || ferror(stdout))
         err(1, "cannot write");

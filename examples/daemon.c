@@ -287,9 +287,11 @@ static void fill_queue(struct daemon *d)
     for (int i = 0; i < d->queued; i++)
         records += count_records(d->queue[i]);
     int rc = records < RECORDS_MAX ? 1 : krc_poll_events(d->consumer);
-    while (rc == 1 && records < RECORDS_MAX)
+    while (rc == 1 && records < RECORDS_MAX) {
+        read_events(d); /* an unread loss would make the poll fail */
         if ((rc = krc_poll(d->consumer, 0, &d->queue[d->queued])) == 1)
             records += count_records(d->queue[d->queued++]);
+    }
     d->must_save |= d->queued > 0;
     read_events(d);
     if (rc < 0)

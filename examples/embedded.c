@@ -54,14 +54,15 @@ static void on_event(void *arg, krc *consumer, const struct krc_event *event)
     if (event->type == KRC_EVENT_CAUGHT_UP)
         return;
     fprintf(stderr, "%s-%d: %s\n", event->topic, (int)event->partition, event->message);
-    app->incomplete |= event->type != KRC_EVENT_NOTE && event->type != KRC_EVENT_ASSIGNED;
+    app->incomplete |= krc_event_level(event) <= KRC_LEVEL_ERROR;
 }
 
 static void on_failed(void *arg, krc *consumer, const krc_error *error)
 {
     struct application *app = arg;
     (void)consumer;
-    app->failed = true;
+    app->incomplete |= error->code == KRC_E_INCOMPLETE;
+    app->failed |= error->code != KRC_E_INCOMPLETE;
     fprintf(stderr, "%s: %s\n", krc_code_name(error->code), error->message);
 }
 

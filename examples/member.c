@@ -65,6 +65,6 @@ int main(int argc, char **argv)
     on_signals(SIG_IGN);
     krc_close(consumer);
     if (rc < 0)
-        errx(1, "%s", error.message);
+        errx(rc == KRC_E_INCOMPLETE ? 3 : 1, "%s", error.message);
     return status;
 }

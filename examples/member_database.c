@@ -9,8 +9,7 @@
 
 int main(int argc, char **argv)
 {
-    /* If records are lost, a person must decide.  auto.offset.reset=nearest records the loss, and continues. */
-    const char *const own[] = {"auto.offset.reset=none", "batch.merge.records=500", NULL};
+    const char *const own[] = {"batch.merge.records=500", NULL};
     if (argc < 3) {
         fprintf(stderr, "usage: %s TOPIC DATABASE NAME=VALUE...\n", argv[0]);
         return 2;

@@ -18,12 +18,16 @@ static sqlite3 *db;
 static krc_error error;
 static bool incomplete; /* records are missing, or may be; krc prints which ones */
 
-/* After a failure, exiting rolls the open transaction back, together with its offsets. */
+/*
+ * After a failure, exiting rolls the open transaction back, together with its offsets.  If records are
+ * missing, the transaction must still commit, or else each run would repeat its work and its error.
+ */
 static int check(int rc)
 {
-    if (rc < 0 && rc != KRC_E_LOST)
+    bool are_missing = rc == KRC_E_LOST || rc == KRC_E_INCOMPLETE;
+    if (rc < 0 && !are_missing)
         errx(1, "%s", error.message);
-    incomplete |= rc == KRC_E_LOST;
+    incomplete |= are_missing;
     return rc;
 }
 

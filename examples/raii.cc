@@ -49,7 +49,7 @@ bool print(const std::string &source, const char *topic)
     while (int rc = krc_read(consumer.get(), -1, &m, &error)) {
         if (rc == 1)
             std::cout << m.record.offset << ' ' << text(m.record.key) << '\n';
-        else if (rc == KRC_E_LOST)
+        else if (rc == KRC_E_LOST || rc == KRC_E_INCOMPLETE)
             incomplete = true;
         else
             check(rc, error);

@@ -67,13 +67,17 @@ static inline int join(krc **consumer, const char *topic, const char *const *own
     return rc < 0 ? rc : krc_join(*consumer, &topic, 1, error);
 }
 
-/* Any error ends these programs: a member must not keep a partition that it cannot read. */
+/* Any error ends these programs, because a member must not keep a partition that it cannot read.  But
+ * if the end of a log directory has left records out, they finish their work first. */
 static inline int poll_batch(krc *consumer, krc_batch **batch, krc_error *error)
 {
     int rc = krc_poll(consumer, 500, batch);
     if (rc < 0)
         *error = *krc_last_error(consumer);
-    return rc;
+    if (rc >= 0 || krc_error_kind(error) != KRC_KIND_END_INCOMPLETE)
+        return rc;
+    incomplete = true;
+    return 0;
 }
 
 static inline bool next_event(krc *consumer, struct krc_event *event)

@@ -6,6 +6,7 @@ fails three times goes to a dead-letter file.  SIGTERM and Ctrl-C end it cleanly
 With log.dirs instead of bootstrap.servers, it reads a log directory to its end.
 """
 import json
+import logging
 import os
 import signal
 import sys
@@ -19,7 +20,7 @@ WORKERS, QUEUED_RECORDS_MAX, ATTEMPTS_MAX = 4, 300, 3
 # stop or a rebalance waits for the batches that have begun, so no batch may be large.
 BATCH_RECORDS = "25"
 
-writing, stopped = threading.Lock(), threading.Event()
+writing, stopped, incomplete = threading.Lock(), threading.Event(), threading.Event()
 jobs: dict[Future[None], krc.Batch] = {}  # in the order of their batches
 
 
@@ -48,6 +49,8 @@ def give_up(queued: list[Future[None]]) -> None:
 
 
 def on_event(event: krc.Event) -> None:
+    if event.level >= logging.ERROR:
+        incomplete.set()  # krc has logged which records are missing
     if event.type in (krc.EventType.REVOKED, krc.EventType.FENCED):
         place = event.topic, event.partition
         give_up([job for job, batch in jobs.items() if (batch.topic, batch.partition) == place])
@@ -104,4 +107,9 @@ def main(topic: str, dead_letters: str, *settings: str) -> None:
 if __name__ == "__main__":
     if len(sys.argv) < 4:
         sys.exit(__doc__)
-    main(*sys.argv[1:])
+    try:
+        main(*sys.argv[1:])
+    except krc.errors.IncompleteError as error:
+        print(error, file=sys.stderr)
+        incomplete.set()
+    sys.exit(3 if incomplete.is_set() else 0)

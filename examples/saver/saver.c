@@ -112,8 +112,8 @@ struct saver {
 
     krc *member;
     char group[256];
-    bool has_cluster, has_losses, must_review;
-    bool has_warned_of_rewind, has_warned_of_unread;
+    bool has_cluster, is_incomplete, must_review;
+    bool has_warned_of_rewind;
     struct share *shares;
     struct row *rows; /* all of the group, as they were last read */
     size_t share_count, row_count;
@@ -230,17 +230,17 @@ static void handle_batch(saver *s, krc_batch *batch, const struct krc_batch_info
  */
 
 /* A handler that reads no record at all may only count them, or use krc_batch_spans. */
-static void warn_of_unread(saver *s, const struct krc_batch_info *info, int unread)
+static void refuse_unread(saver *s, const struct krc_batch_info *info, int unread)
 {
-    if (unread == 0 || unread == info->records || s->has_warned_of_unread)
+    if (unread == 0 || unread == info->records)
         return;
-    write_log(s, KRC_LEVEL_WARNING,
-              "%s-%d: the handler has read only %d of the %d records in the batch at offset %lld, "
-              "and the rest count as saved: "
-              "read them all, or call saver_retry, or use `save` in place of `handle`",
-              info->topic, (int)info->partition, info->records - unread, info->records,
-              (long long)info->base_offset);
-    s->has_warned_of_unread = true;
+    set_failure(
+        s, FINAL,
+        "%s-%d: the handler has read only %d of the %d records in the batch at offset %lld, "
+        "so the rest would be skipped: "
+        "read them all, or call saver_retry, or use `save` in place of `handle`",
+        info->topic, (int)info->partition, info->records - unread, info->records,
+        (long long)info->base_offset);
 }
 
 static bool was_retried(saver *s, const struct krc_batch_info *info)
@@ -267,7 +267,7 @@ void handle_batch(saver *s, krc_batch *batch, const struct krc_batch_info *info)
     if (s->failure != NO_FAILURE)
         return;
     if (!was_retried(s, info)) {
-        warn_of_unread(s, info, unread);
+        refuse_unread(s, info, unread);
         /* This commits nothing.  Without it, a later krc_retry would also repeat this batch. */
         (void)KAFKA(krc_ack, s->member, info->topic, info->partition, info->next_offset);
     } else if (s->statement_count != statements_before) {
@@ -621,7 +621,9 @@ static bool run_round(saver *s)
     bool is_due =
         is_last || s->must_review || krc_ended(s->member) || monotonic_ms() >= s->review_at_ms;
     end_transaction(s, is_due);
-    bool is_broken = rc < 0 && krc_error_level(&poll_error) <= KRC_LEVEL_ERROR;
+    bool has_left_out = rc < 0 && krc_error_kind(&poll_error) == KRC_KIND_END_INCOMPLETE;
+    bool is_broken = rc < 0 && !has_left_out && krc_error_level(&poll_error) <= KRC_LEVEL_ERROR;
+    s->is_incomplete |= has_left_out;
     if (is_due && s->failure == NO_FAILURE)
         review(s);
     bool has_failed = s->failure != NO_FAILURE;
@@ -709,7 +711,7 @@ int saver_run(const struct saver_options *options)
         write_log(s, KRC_LEVEL_ERROR, "%s", s->why);
         copy_to_group(s);
     }
-    int status = s->failure != NO_FAILURE ? 1 : s->has_losses ? 3 : 0;
+    int status = s->failure != NO_FAILURE ? 1 : s->is_incomplete ? 3 : 0;
     close_saver(s);
     return status;
 }
@@ -1888,7 +1890,7 @@ void record_loss(saver *s, const struct krc_event *e)
         insert_loss(s, e, "deleted", 0, e->to);
     if (s->options.lost != NULL)
         s->options.lost(s, e, s->options.arg);
-    s->has_losses = true;
+    s->is_incomplete = true;
 }
 
 /* ==== sqlite.c ==== */

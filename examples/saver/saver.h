@@ -154,7 +154,8 @@ struct saver_options {
     /*
      * Instead of `save`: receives a whole batch, and each statement waits for the database.  The saver owns
      * the batch, so never pass it to krc_release, krc_done or krc_retry.  When `handle` returns, all its
-     * records count as saved, even unread ones, unless it has called saver_retry or saver_fail.
+     * records count as saved, unless it has called saver_retry or saver_fail.  So the run fails if it has
+     * read only some of them with krc_next.
      */
     void (*handle)(saver *s, krc_batch *batch, void *arg);
 
@@ -190,8 +191,9 @@ struct saver_options {
 /*
  * Joins the group, and saves until `stop` is set, or a log directory ends.  Messages go to the function
  * of krc_config_set_log, or else to stderr; with `handle`, the saver's own messages always go to stderr.
- * Returns an exit status: 0 on success, 1 after a failure, or 3 if records were lost; krc_losses
- * then lists them.
+ * Returns an exit status: 0 on success, 1 after a failure, or 3 if records are missing.
+ * krc_losses lists those that were lost, and the log names what the end of a log directory has left
+ * out.  All other records are saved.
  */
 int saver_run(const struct saver_options *options);
 

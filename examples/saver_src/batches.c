@@ -4,17 +4,17 @@
 #include "private.h"
 
 /* A handler that reads no record at all may only count them, or use krc_batch_spans. */
-static void warn_of_unread(saver *s, const struct krc_batch_info *info, int unread)
+static void refuse_unread(saver *s, const struct krc_batch_info *info, int unread)
 {
-    if (unread == 0 || unread == info->records || s->has_warned_of_unread)
+    if (unread == 0 || unread == info->records)
         return;
-    write_log(s, KRC_LEVEL_WARNING,
-              "%s-%d: the handler has read only %d of the %d records in the batch at offset %lld, "
-              "and the rest count as saved: "
-              "read them all, or call saver_retry, or use `save` in place of `handle`",
-              info->topic, (int)info->partition, info->records - unread, info->records,
-              (long long)info->base_offset);
-    s->has_warned_of_unread = true;
+    set_failure(
+        s, FINAL,
+        "%s-%d: the handler has read only %d of the %d records in the batch at offset %lld, "
+        "so the rest would be skipped: "
+        "read them all, or call saver_retry, or use `save` in place of `handle`",
+        info->topic, (int)info->partition, info->records - unread, info->records,
+        (long long)info->base_offset);
 }
 
 static bool was_retried(saver *s, const struct krc_batch_info *info)
@@ -41,7 +41,7 @@ void handle_batch(saver *s, krc_batch *batch, const struct krc_batch_info *info)
     if (s->failure != NO_FAILURE)
         return;
     if (!was_retried(s, info)) {
-        warn_of_unread(s, info, unread);
+        refuse_unread(s, info, unread);
         /* This commits nothing.  Without it, a later krc_retry would also repeat this batch. */
         (void)KAFKA(krc_ack, s->member, info->topic, info->partition, info->next_offset);
     } else if (s->statement_count != statements_before) {

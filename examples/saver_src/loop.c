@@ -213,7 +213,9 @@ static bool run_round(saver *s)
     bool is_due =
         is_last || s->must_review || krc_ended(s->member) || monotonic_ms() >= s->review_at_ms;
     end_transaction(s, is_due);
-    bool is_broken = rc < 0 && krc_error_level(&poll_error) <= KRC_LEVEL_ERROR;
+    bool has_left_out = rc < 0 && krc_error_kind(&poll_error) == KRC_KIND_END_INCOMPLETE;
+    bool is_broken = rc < 0 && !has_left_out && krc_error_level(&poll_error) <= KRC_LEVEL_ERROR;
+    s->is_incomplete |= has_left_out;
     if (is_due && s->failure == NO_FAILURE)
         review(s);
     bool has_failed = s->failure != NO_FAILURE;
@@ -301,7 +303,7 @@ int saver_run(const struct saver_options *options)
         write_log(s, KRC_LEVEL_ERROR, "%s", s->why);
         copy_to_group(s);
     }
-    int status = s->failure != NO_FAILURE ? 1 : s->has_losses ? 3 : 0;
+    int status = s->failure != NO_FAILURE ? 1 : s->is_incomplete ? 3 : 0;
     close_saver(s);
     return status;
 }

@@ -106,8 +106,8 @@ struct saver {
 
     krc *member;
     char group[256];
-    bool has_cluster, has_losses, must_review;
-    bool has_warned_of_rewind, has_warned_of_unread;
+    bool has_cluster, is_incomplete, must_review;
+    bool has_warned_of_rewind;
     struct share *shares;
     struct row *rows; /* all of the group, as they were last read */
     size_t share_count, row_count;

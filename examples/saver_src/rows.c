@@ -223,5 +223,5 @@ void record_loss(saver *s, const struct krc_event *e)
         insert_loss(s, e, "deleted", 0, e->to);
     if (s->options.lost != NULL)
         s->options.lost(s, e, s->options.arg);
-    s->has_losses = true;
+    s->is_incomplete = true;
 }

@@ -203,7 +203,10 @@ def offsets_in_a_database(case):
     )
     case.helper("delete", case.name)
     case.fill(450, partitions=4)
-    case.expect("a recreated topic", (1, 1204), (begin().wait(PATIENCE), total("records")))
+    member = begin()
+    wait_until("the new topic's records", lambda: total("records") >= 3004)
+    member.terminate()
+    case.expect("a recreated topic", (3, 3004), (member.wait(PATIENCE), total("records")))
 
 
 def transactional_producer(case):

@@ -282,13 +282,13 @@ def test_a_retry_before_the_first_statement_repeats_no_earlier_batch(saver):
 
 
 @on("postgresql", "sqlite")
-@pytest.mark.parametrize(("key", "rows", "warnings"), [("retry", 100, 0), ("return", 40, 1)])
-def test_mistakes_of_a_handler_of_batches(saver, key, rows, warnings):
+@pytest.mark.parametrize(("key", "rows", "status"), [("retry", 100, 0), ("return", 0, 1)])
+def test_mistakes_of_a_handler_of_batches(saver, key, rows, status):
     saver.query("DROP TABLE saved", "CREATE TABLE saved (at integer, part integer)")
     saver.query("CREATE TABLE counters (id integer, n integer)")
     records = [record(key if at % 50 == 20 else "") for at in range(100)]
-    said = saver.run(records, form="--batches").stderr
-    assert (len(saver.offsets()), said.count("has read only 21 of the 50")) == (rows, warnings)
+    said = saver.run(records, status, form="--batches").stderr
+    assert (len(saver.offsets()), said.count("has read only 21 of the 50")) == (rows, status)
 
 
 IN_CXX = r"""

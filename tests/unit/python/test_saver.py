@@ -68,7 +68,7 @@ def test_a_loss_is_recorded(life):
     life.run()
     life.produce()
     life.cluster.tell("trim sales 0 6")
-    assert life.start().wait(60) == 1  # its policy is none
+    assert life.start("auto.offset.reset=none").wait(60) == 1
     assert life.counts(4, "auto.offset.reset=latest", status=3)
     losses = life.query("SELECT reason, from_offset, to_offset FROM krc_losses")
     assert losses == [("deleted", 4, 6)] and len(life.query("SELECT * FROM losses")) == 1

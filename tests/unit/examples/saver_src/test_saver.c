@@ -1034,7 +1034,7 @@ START_TEST(a_handler_of_batches_gets_them_whole)
          "the batch will be delivered again, as after krc_retry, so its writes are undone; trying "
          "again\n"},
         {"1bcdef", "1bcdef", "later; trying again\n"},
-        {"a.cd.f", "ad",
+        {"a.cd.f", "",
          "t-0: the handler has read only 2 of the 3 records in the batch at offset 0"},
         {"xbcdef", "", "(in the batch at offset 0 of t-0, which ends at offset 2)\n"}};
     options = (struct saver_options){options.db, options.config, options.topics,
