@@ -28,7 +28,9 @@ def offsets(batches):
 @pytest.mark.parametrize("path", EXPECTED, ids=lambda path: path.name)
 def test_records_are_those_of_kafka(path):
     level = "read_uncommitted" if "uncommitted" in path.name else "read_committed"
-    with krc.Consumer({"log.dirs": FIXTURES / path.parent.name, "isolation.level": level}) as c:
+    is_stuck = path.name.startswith("txns-open.read_committed")
+    c = krc.Consumer({"log.dirs": FIXTURES / path.parent.name, "isolation.level": level})
+    with pytest.raises(krc.errors.IncompleteError) if is_stuck else contextlib.nullcontext(), c:
         c.subscribe(path.name.split(".")[0])
         batches = list(c)  # they are used after close
     lines = map(json.loads, gzip.decompress(path.read_bytes()).splitlines())
@@ -58,7 +60,7 @@ def test_each_run_commits_one_record(stored):
 
 
 def test_offsets_and_account(source):
-    with krc.Consumer(source) as consumer:
+    with pytest.raises(krc.errors.IncompleteError, match="136"), krc.Consumer(source) as consumer:
         assert consumer.log_offsets("txns-open", 0) == krc.LogOffsets(0, 136, 199, 199)
         assert consumer.offset_for_time("trimmed", 0, 2**62) == consumer.log_offsets(
             "trimmed", 0).log_end_offset

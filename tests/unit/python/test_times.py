@@ -21,7 +21,8 @@ def sources_of(log, brokers, directory, archives=ARCHIVES):
     brokers.tell("create t 1")
     brokers.tell("load t 0", log.write(directory / "log"), log.end)
     for name in archives:
-        logs.krc("replay", "-d", directory / "log", "--to", directory / name, *ARCHIVES[name])
+        run({"log.dirs": directory / "log"}, "replay", "--to", directory / name, *ARCHIVES[name],
+            status=(0, 3) if is_blocked(log) else 0)
     return {"cluster": {"bootstrap.servers": brokers.address, "max.partition.fetch.bytes": 1024,
                         "window.wait.ms": 0},
             **{name: {"log.dirs": directory / name} for name in ("log", *archives)}}

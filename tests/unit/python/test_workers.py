@@ -144,7 +144,7 @@ def test_a_pickled_record_or_slice_contains_only_its_own_bytes(tmp_path):
 
 def test_pickled_records_keep_their_headers(source):
     with krc.Consumer(source) as opened:
-        opened.subscribe(*{topic for topic, _ in opened.partitions() if topic[0] != "_"})
+        opened.subscribe("txns")
         records = [record for batch in opened for record in batch if record.headers][:50]
     assert records and [pickle.loads(pickle.dumps(r)).headers for r in records] == [
         record.headers for record in records
