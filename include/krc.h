@@ -684,9 +684,10 @@ struct krc_event {
  * KRC_EVENT_NOTE and KRC_EVENT_CAUGHT_UP (at least 1,024 in total), and at least four of the other
  * types.  A note says how many events were dropped.
  *
- * No commit skips a loss that has not been reported.  If there is no function of
- * krc_config_set_log, and a loss or a note of KRC_KIND_LIKELY_BUG is still unread at the next poll,
- * commit or krc_close, krc prints it to standard error.
+ * A loss that is still unread at the next krc_poll makes that poll fail with KRC_E_LOST.  No commit
+ * skips a loss that has not been reported: if there is no function of krc_config_set_log, krc_commit and
+ * krc_close print it to standard error.  They and the next poll also print an unread note of
+ * KRC_KIND_LIKELY_BUG.
  */
 KRC_API int krc_event_next(krc *krc, struct krc_event *event) KRC_MUST_USE;
 

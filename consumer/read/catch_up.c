@@ -266,7 +266,7 @@ int krc_begin_catching_up(krc *handle, krc_error *error)
     KRC_TRY(krc_retry_refused(handle, error));
     krc_run_continues(handle);
     c->is_running = true;
-    c->has_counted = c->has_timed_out = false;
+    c->has_counted = c->has_timed_out = c->has_asked_leaders = false;
     c->has_read_before = c->has_succeeded || c->query_count > 0;
     if (!c->has_read_before || handle->client == NULL)
         return KRC_OK;
@@ -277,7 +277,7 @@ int krc_begin_catching_up(krc *handle, krc_error *error)
     return KRC_OK;
 }
 
-void krc_end_catching_up(krc *handle)
+static void forget_ends(krc *handle)
 {
     struct krc_catching_up *c = &handle->reader.catching_up;
     for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next) {
@@ -289,7 +289,32 @@ void krc_end_catching_up(krc *handle)
         krc_query_drop(&c->queries[--c->query_count]);
     free(c->queries);
     c->queries = NULL;
-    c->is_running = false;
+}
+
+void krc_end_catching_up(krc *handle)
+{
+    forget_ends(handle);
+    handle->reader.catching_up.is_running = false;
+}
+
+/* With client.rack, fetches may show the ends of a follower that lags.  Returns whether it has asked the
+ * leaders instead, which it does once. */
+static bool asks_leaders(krc *handle)
+{
+    struct krc_catching_up *c = &handle->reader.catching_up;
+    const struct krc_assigned_partition *a = handle->assigned;
+    krc_error why;
+    if (c->has_asked_leaders || handle->config->client_rack[0] == '\0')
+        return false;
+    while (a != NULL && (!is_open_in_cluster(a) || a->reading.end_query != NULL))
+        a = a->next;
+    if (a == NULL)
+        return false;
+    c->has_asked_leaders = true;
+    forget_ends(handle);
+    if (ask_for_ends(handle, &why) < 0)
+        krc_leave_out(handle, why.message);
+    return true;
 }
 
 bool krc_has_caught_up(krc *handle, const krc_batch *next)
@@ -311,7 +336,7 @@ bool krc_has_caught_up(krc *handle, const krc_batch *next)
         krc_leave_out(handle, "newer records may exist, because the brokers did not respond within "
                               "default.api.timeout.ms");
         c->has_timed_out = true;
-    } else if (!krc_judge_catching_up(handle)) {
+    } else if (asks_leaders(handle) || !krc_judge_catching_up(handle)) {
         c->deadline_ms = krc_loop_now_ms() + handle->config->api_timeout_ms;
         return false;
     }

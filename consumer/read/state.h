@@ -43,11 +43,12 @@ struct krc_partition_reading {
 /* The state of KRC_CATCH_UP. */
 struct krc_catching_up {
     bool is_running;
-    bool has_delivered;   /* the last examination was followed by a batch for the application */
-    bool has_read_before; /* partitions were open at the beginning, or it is not the first one */
-    bool has_counted;     /* `partition_count` is from this catching up */
-    bool has_timed_out;   /* the brokers have not responded */
-    bool has_succeeded;   /* an earlier catching up has reached its ends */
+    bool has_delivered;     /* the last examination was followed by a batch for the application */
+    bool has_read_before;   /* partitions were open at the beginning, or it is not the first one */
+    bool has_counted;       /* `partition_count` is from this catching up */
+    bool has_asked_leaders; /* for the ends of partitions that were opened meanwhile */
+    bool has_timed_out;     /* the brokers have not responded */
+    bool has_succeeded;     /* an earlier catching up has reached its ends */
     struct krc_partition_query *queries;
     size_t query_count;
     uint64_t awaited_generation; /* of the metadata */

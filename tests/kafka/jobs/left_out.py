@@ -1,9 +1,10 @@
-"""Jobs that end with status 0, but have left something out.  Each must warn, even with -q."""
+"""Jobs that leave something out.  Each must fail or warn, even with -q."""
 
 import contextlib
 import functools
 import json
 import sqlite3
+import time
 
 import krc
 import krc.sql
@@ -48,23 +49,48 @@ def a_topic_is_misspelt_or_denied(place):
         same(f"krc.sql's findings of {other}", [("end-not-reached", other)], warnings_of(findings))
 
 
+def commit_one(place, name, topic):
+    producer = place.begin_transaction(name)
+    place.send(topic, "c", age_ms=3 * DAY_MS, producer=producer)
+    place.end_transaction(producer, topic)
+
+
+def a_backfill_is_running(place):
+    """Only the marker of its last commit shows that the transaction is young."""
+    place.helper("create", "app-backfill", 1)
+    commit_one(place, "backfill-1", "app-backfill")
+    producer = place.begin_transaction("backfill-2")
+    place.send("app-backfill", "t", age_ms=3 * DAY_MS, producer=producer)
+    place.send("app-backfill", "a", age_ms=3 * DAY_MS)
+    expect_line(place.run("read {app} -t app-backfill -q -e"), 0)
+    limits = "-Xtransaction.stuck.ms=0 -Xwindow.wait.ms=500"
+    expect_line(place.run(f"read {{app}} -t app-backfill -q -e {limits}"), 3, "has not ended")
+    place.end_transaction(producer, "app-backfill")
+
+
 def a_transaction_is_stuck(place):
     place.helper("create", "app-stuck", 2)
     place.send("app-stuck", "a" * 10)
     producer = place.begin_transaction("stuck")
-    place.send("app-stuck", "t", age_ms=3 * DAY_MS, producer=producer)
-    place.send("app-stuck", "a" * 39)
-    warning = "app-stuck-0: reading has stopped at offset 10, because 40 offsets wait"
+    place.send("app-stuck", "t", producer=producer)
+    place.send("app-stuck", "a" * 38)
+    other = place.begin_transaction("beside-stuck")
+    place.send("app-stuck", "c", producer=other)
+    other.commit_transaction()
+    time.sleep(2)
+    expect_line(place.run("read {app} -t app-stuck -q -e"), 0)
+    cause = "app-stuck-0: reading has stopped at offset 10, because"
     for job in (
-        "replay {app} --to {dir}/stuck --strict",
+        "replay {app} --to {dir}/stuck",
         "replay {app} --to {dir}/stuck-member -g app-stuck --join",
-        "read {app} -e --strict --timeout-ms 900",
+        "read {app} -e --timeout-ms 900",
         "read {app} -e --tail 3",
+        "read {app} -p 0 --until 30",
     ):
-        expect_line(place.run(f"{job} -t app-stuck -q"), 0, warning, "3 days old")
+        expect_line(place.run(f"{job} -t app-stuck -q -Xtransaction.stuck.ms=1000"), 3, cause)
     for until in krc.PRESENT_END, 30:
         findings = krc.Findings()
-        properties = place.properties() | {"window.wait.ms": 500}
+        properties = place.properties() | {"transaction.stuck.ms": 1000}
         table = krc.read(properties, "app-stuck", until=until, allow_loss=True, findings=findings)
         same(f"rows until {until}", 10, place.count_rows(table))
         same(f"findings until {until}", [("end-not-reached", "app-stuck")], warnings_of(findings))
@@ -87,7 +113,7 @@ def a_pattern_has_lost_an_acl(place):
     place.helper("delete-acls", "app,ALLOW,Read,TOPIC,lake-b")
     place.helper("delete", "lake-c")
     for job in jobs:
-        expect_line(place.run(f"{job} -t ^lake-"), 0, "lake-b: ", "a narrower pattern")
+        expect_line(place.run(f"{job} -t ^lake-"), 3, "lake-b: ", "such as ^(lake-a)$")
         expect_line(place.run(f"{job} -t ^lake-[ac]"), 0)
 
 
@@ -139,6 +165,7 @@ def a_hidden_transaction_is_young(place):
 
 PARTS = (
     a_topic_is_misspelt_or_denied,
+    a_backfill_is_running,
     a_transaction_is_stuck,
     a_pattern_has_lost_an_acl,
     a_replay_cannot_commit,

@@ -1,4 +1,6 @@
 /* A run with an end, or a catching up, fails after it has delivered all that it can. */
+#include <pthread.h>
+
 #include "tests/unit/consumer/read/reading.h"
 
 enum way { BY_CATCHING_UP, BY_READING, BY_POLLING, WAYS };
@@ -226,6 +228,27 @@ START_TEST(a_member_catches_up_with_an_added_partition)
 }
 END_TEST
 
+static void *let_follower_catch_up(void *unused)
+{
+    usleep(300000);
+    LOCKED(p[0].follower_end = -1);
+    return unused;
+}
+
+START_TEST(a_first_catching_up_outlasts_a_lagging_follower)
+{
+    set("client.rack", "r");
+    LOCKED((put_plain(&p[0], 3), put_plain(&p[0], 4), p[0].preferred = 2, p[0].follower_end = 3));
+    assign(0, KRC_EARLIEST);
+    for (int i = 0; i < 3; i++)
+        ck_assert_int_eq(read_within(KRC_CATCH_UP), 1);
+    pthread_t thread;
+    ck_assert_int_eq(pthread_create(&thread, NULL, let_follower_catch_up, NULL), 0);
+    expect_success(BY_CATCHING_UP, 4);
+    pthread_join(thread, NULL);
+}
+END_TEST
+
 int main(void)
 {
     TCase *tc = begin_tests("consumer/read/left out", set_up, tear_down);
@@ -239,5 +262,6 @@ int main(void)
     tcase_add_loop_test(tc, a_failed_partition_makes_the_end_incomplete, 0, WAYS);
     tcase_add_loop_test(tc, catching_up_reads_a_refused_partition_once_it_may, 0, 8);
     tcase_add_loop_test(tc, a_member_catches_up_with_an_added_partition, 0, 2);
+    tcase_add_test(tc, a_first_catching_up_outlasts_a_lagging_follower);
     return end_tests("consumer/read/left out", tc);
 }
