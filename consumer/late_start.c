@@ -71,7 +71,7 @@ KRC_COLD void krc_keep_position(struct krc_assigned_partition *assigned)
 static bool has_fleeting_start(const struct krc_assigned_partition *assigned)
 {
     return krc_has_moving_start(assigned->krc->config) && assigned->tracker.has_no_commit &&
-           assigned->seeks == 0 && !assigned->is_added;
+           !assigned->has_target && !assigned->is_added;
 }
 
 /*

@@ -141,7 +141,7 @@ int krc_assigned_open_at(struct krc_assigned_partition *assigned, int64_t start,
         krc_cluster_source_expect(source, &assigned->place.topic_id);
     source->until = assigned->until;
     source->is_look_ahead = handle->is_scanning;
-    source->has_judged_end = !handle->is_scanning && handle->alone == NULL;
+    source->has_judged_end = !handle->is_scanning;
     source->asks_group = handle->client != NULL && handle->store == NULL;
     krc_tracker_open(&assigned->tracker, &assigned->place, source, on_event, assigned);
     assigned->state = KRC_ASSIGNED_OPEN;

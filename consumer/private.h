@@ -235,8 +235,12 @@ static inline bool krc_has_offsets(const krc *handle)
 static inline bool krc_stores_positions(const krc *handle)
 {
     const krc_config *config = handle->config;
-    if (krc_commits_only_if_asked(handle) || handle->is_attached || handle->is_of_tool ||
-        krc_is_staging(handle) || handle->member_id != NULL || !krc_has_commit_timer(handle))
+    if (handle->is_attached || handle->is_of_tool || handle->member_id != NULL ||
+        !krc_has_commit_timer(handle))
+        return false;
+    if (krc_is_staging(handle)) /* librdkafka's programs expect no commit unless it saves records */
+        return krc_is_in_group(handle) && config->reset_policy == KRC_RESET_LATEST;
+    if (krc_commits_only_if_asked(handle))
         return false;
     return config->auto_commit || handle->store != NULL || krc_is_in_group(handle);
 }

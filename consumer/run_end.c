@@ -12,10 +12,8 @@
 /* Until an end time has come, a run waits for its topics as an endless one does. */
 bool krc_end_has_come(const krc *handle, int64_t until)
 {
-    if (handle->reader.catching_up.is_running)
+    if (handle->reader.catching_up.is_running || handle->client == NULL)
         return true;
-    if (handle->client == NULL)
-        return handle->alone == NULL;
     const struct krc_link *link = &handle->client->cluster.link;
     return krc_until_is_time(until) ? krc_until_time(until) <= link->now_ms + link->utc_offset_ms
                                     : until != KRC_NO_END;

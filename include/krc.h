@@ -152,7 +152,7 @@ KRC_API int krc_join(krc *krc, const char *const *topics, size_t count,
  * Partitions and topics that are created later are also assigned, each with a KRC_EVENT_ASSIGNED.
  * They are read from their beginning, or, with KRC_STORED, from their committed offset if they have
  * one.  If the topic does not exist, a KRC_EVENT_NOTE says so, and krc reads the topic once it is
- * created.
+ * created.  A run with an end waits for it only as KRC_PRESENT_END describes.
  *   - KRC_E_INVALID: the topic name or regular expression is not valid.
  *   - KRC_E_NOT_FOUND: the log directories do not contain the topic.
  *   - KRC_E_STATE: `start` is KRC_STORED, but there is neither an offset store nor a "group.id".
@@ -166,7 +166,7 @@ KRC_API int krc_subscribe(krc *krc, const char *topic, int64_t start, int64_t un
  * KRC_PRESENT_END or KRC_UNTIL_TIME.
  *
  * If `start` is out of range, krc resets it according to "auto.offset.reset", and raises an event.
- * If the cluster does not have the partition yet, krc reads it once it is created.
+ * If the cluster does not have the partition yet, krc waits for it as krc_subscribe does.
  *
  * `start` only says where to read, so a krc_commit right after this call commits nothing.  To
  * commit an offset without reading, call krc_set_commit_offset first, or use krc_admin_set_offsets,

@@ -207,7 +207,9 @@ void krc_work_seek(struct krc_work *work, int64_t target, bool is_garbage_collec
         is_garbage_collected && !work->has_workers && newest != NULL && newest->holder != NULL;
     if (!keeps_limit(work))
         work->limit = whole_mark(work, first_released(work));
-    if (work->progress == KRC_PROGRESS_NONE) {
+    /* Such a seek only repeats the assignment. */
+    bool begins_anew = target == KRC_STORED && !work->has_delivered;
+    if (work->progress == KRC_PROGRESS_NONE && !begins_anew) {
         work->origin = krc_work_committed_offset(work) < 0 ? o->start : -1;
         work->progress = KRC_PROGRESS_SOUGHT;
     } else if (work->progress == KRC_PROGRESS_SINCE_SEEK) {

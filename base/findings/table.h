@@ -96,9 +96,10 @@
       "topic is compacted, an old file may contain the only value of a key.", \
       "Name the cluster with -b, so that krc can ask.") \
     X(WINDOW_UNPROVEN, "window-unproven", UNPROVEN, \
-      "A time range may be missing records: an open transaction still hides some, retention has " \
-      "deleted records that may have belonged to it, or a backup has not saved all of it.", \
-      "Read the range into a new output when the transaction has ended, from an archive, or " \
+      "A time range may be missing records: retention has deleted records that may have belonged " \
+      "to it, a backup has not saved all of it, or an open transaction hides some from a " \
+      "comparison.", \
+      "Read the range into a new output from an archive, or " \
       "after the backup's next run. For regular exports, continue one replay instead.") \
     X(GAP_UNPROVEN, "gap-unproven", UNPROVEN, \
       "Offsets are missing in a topic whose cleanup.policy the broker does not report. They " \

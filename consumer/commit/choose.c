@@ -33,6 +33,14 @@ static struct krc_choice choose_by(const struct krc_assigned_partition *assigned
                                                         : choice;
 }
 
+/* Other programs may acknowledge records that they save only before their next commit. */
+static bool may_include_work(const struct krc_assigned_partition *assigned)
+{
+    const krc *handle = assigned->krc;
+    return assigned->last_commit >= assigned->work.last_ack ||
+           (!krc_is_staging(handle) && (handle->config->auto_commit || krc_is_in_group(handle)));
+}
+
 /* Returns the position that krc has chosen, unless it is stored, or unfinished work precedes it. */
 static struct krc_choice chosen_position(const struct krc_assigned_partition *assigned)
 {
@@ -41,7 +49,8 @@ static struct krc_choice chosen_position(const struct krc_assigned_partition *as
     if (chosen->opening == 0 || chosen->opening != assigned->opening ||
         chosen->seek_generation != work->offsets->seek_generation ||
         chosen->mark.offset <= krc_work_committed_offset(work) ||
-        (work->progress != KRC_PROGRESS_NONE && work->progress != KRC_PROGRESS_SINCE_SEEK))
+        (work->progress != KRC_PROGRESS_NONE &&
+         (work->progress != KRC_PROGRESS_SINCE_SEEK || !may_include_work(assigned))))
         return nothing;
     struct krc_commit_rules rules = {.keeps_start = true, .keeps_passed = true};
     bool is_reached = choose_by(assigned, rules).mark.offset >= chosen->mark.offset;

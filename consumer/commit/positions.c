@@ -1,7 +1,7 @@
 /*
  * Stores the positions that krc has chosen (consumer/late_start.c), whether or not the application
  * commits: a start that the next run would choose differently, the start of an idle partition, and the
- * step over lost offsets.  These commits include no later work, and never replace another client's.
+ * step over offsets that are lost or have no records.  These commits include no later work, and never replace another client's.
  */
 #include "consumer/commit/private.h"
 
@@ -84,6 +84,18 @@ static void attempt(krc *handle, enum krc_commit_manner manner)
     error.code = commit_positions(handle, manner, &error);
     if (error.code != 1)
         end_attempt(handle, &error);
+}
+
+/* A program that commits after each batch never passes the markers and aborted records that arrive later. */
+void krc_keep_passed_offsets(krc *handle)
+{
+    for (struct krc_assigned_partition *a = handle->changed; a != NULL; a = a->next_changed) {
+        const struct krc_work *work = &a->work;
+        int64_t committed = krc_work_committed_offset(work);
+        if (work->current == NULL && committed >= 0 && committed >= work->last_ack &&
+            work->offsets->position > committed)
+            krc_keep_position(a);
+    }
 }
 
 void krc_positions_tick(krc *handle)

@@ -155,6 +155,9 @@ void krc_renewal_tick(krc *handle, int64_t now_ms);
 /* Implements krc_commits_store_positions. */
 void krc_store_positions(krc *handle);
 
+/* Chooses the position of each partition whose work is all committed, if it has moved on since. */
+void krc_keep_passed_offsets(krc *handle);
+
 /* Calls krc_renew_idle_offsets for the last time, and frees what renewals have needed. */
 void krc_close_renewal(krc *handle);
 

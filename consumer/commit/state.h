@@ -26,7 +26,8 @@ struct krc_commit_timer {
     void (*store_positions)(krc *handle); /* see krc_commits_store_positions */
     /* When the next commit is due, and when to check next whether commits are held back. */
     int64_t commit_ms, watch_ms;
-    bool is_watching; /* commits are held back, which may have to be reported later */
+    int64_t passed_ms; /* when to store the offsets without records that follow a commit */
+    bool is_watching;  /* commits are held back, which may have to be reported later */
     enum {
         KRC_FINISHING_UNKNOWN, /* no timed commit has seen a released batch yet */
         KRC_FINISHING_AWAITED, /* a timed commit has seen a released, unfinished batch */

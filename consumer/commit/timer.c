@@ -7,7 +7,7 @@
 
 #include "consumer/commit/private.h"
 
-enum { WATCH_MS = 1000 };
+enum { WATCH_MS = 1000, KEEP_PASSED_MS = 60000 };
 
 static bool has_unfinished(const krc *handle, bool only_released)
 {
@@ -177,6 +177,11 @@ KRC_COLD static void watch(krc *handle, int64_t now_ms)
     timer->is_watching = handle->reader.hooks == NULL && krc_watch_holds(handle, now_ms);
     timer->is_watching |= watch_vain_commits(handle, now_ms);
     timer->is_watching |= watch_upkeep(&handle->commits, now_ms);
+    if (now_ms >= timer->passed_ms) {
+        if (timer->passed_ms != 0)
+            krc_keep_passed_offsets(handle);
+        timer->passed_ms = now_ms + KEEP_PASSED_MS;
+    }
     if (timer->finishing != KRC_FINISHING_KNOWN)
         return;
     if (timer->finishing_since_ms == 0)
@@ -293,6 +298,7 @@ static void before_close(krc *handle)
         krc_tell_urgent(handle);
     commit_on_close(handle);
     krc_batches_take_back(handle);
+    krc_keep_passed_offsets(handle);
     krc_store_positions(handle);
 }
 

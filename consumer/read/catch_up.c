@@ -144,10 +144,7 @@ static void take_end(struct krc_assigned_partition *assigned)
         reading->first_end = krc_least(reading->first_end, query->offset);
         return;
     }
-    krc_error why;
-    (void)krc_query_explain(query, &why);
-    krc_error_in(&why, "catching up may have missed the newest records");
-    krc_leave_out(assigned->krc, why.message);
+    (void)krc_query_explain(query, &assigned->krc->reader.catching_up.failure);
     reading->end_query = NULL;
 }
 
@@ -262,10 +259,11 @@ int krc_begin_catching_up(krc *handle, krc_error *error)
 {
     struct krc_catching_up *c = &handle->reader.catching_up;
     c->deadline_ms = 0;
+    c->failure.code = KRC_OK;
+    c->is_running = true; /* so that the caller ends it after an error */
     KRC_TRY(ask_for_ends(handle, error));
     KRC_TRY(krc_retry_refused(handle, error));
     krc_run_continues(handle);
-    c->is_running = true;
     c->has_counted = c->has_timed_out = c->has_asked_leaders = false;
     c->has_read_before = c->has_succeeded || c->query_count > 0;
     if (!c->has_read_before || handle->client == NULL)
@@ -303,7 +301,6 @@ static bool asks_leaders(krc *handle)
 {
     struct krc_catching_up *c = &handle->reader.catching_up;
     const struct krc_assigned_partition *a = handle->assigned;
-    krc_error why;
     if (c->has_asked_leaders || handle->config->client_rack[0] == '\0')
         return false;
     while (a != NULL && (!is_open_in_cluster(a) || a->reading.end_query != NULL))
@@ -312,8 +309,7 @@ static bool asks_leaders(krc *handle)
         return false;
     c->has_asked_leaders = true;
     forget_ends(handle);
-    if (ask_for_ends(handle, &why) < 0)
-        krc_leave_out(handle, why.message);
+    (void)!ask_for_ends(handle, &c->failure);
     return true;
 }
 
@@ -339,6 +335,10 @@ bool krc_has_caught_up(krc *handle, const krc_batch *next)
     } else if (asks_leaders(handle) || !krc_judge_catching_up(handle)) {
         c->deadline_ms = krc_loop_now_ms() + handle->config->api_timeout_ms;
         return false;
+    }
+    if (c->failure.code < 0) {
+        krc_error_in(&c->failure, "catching up may have missed the newest records");
+        krc_leave_out(handle, c->failure.message);
     }
     c->has_succeeded = true;
     return true;

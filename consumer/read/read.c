@@ -177,9 +177,10 @@ KRC_COLD static int finish_catching_up(krc *handle, krc_error *error)
     bool commits = handle->end.shortfall.causes > 0 && krc_commits_by_itself(handle) &&
                    !handle->reader.catching_up.has_timed_out;
     krc_end_catching_up(handle);
-    if (commits)
-        KRC_TRY(krc_commit_finished(handle, error));
-    return krc_take_verdict(handle, error);
+    int verdict = krc_take_verdict(handle, error);
+    krc_error failure;
+    int rc = commits ? krc_commit_finished(handle, &failure) : KRC_OK;
+    return rc < 0 ? krc_return(rc, &failure, error) : verdict;
 }
 
 /* Makes the last commit, and leaves the group.  That commit may find another loss. */

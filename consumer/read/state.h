@@ -51,6 +51,7 @@ struct krc_catching_up {
     bool has_succeeded;     /* an earlier catching up has reached its ends */
     struct krc_partition_query *queries;
     size_t query_count;
+    krc_error failure;           /* of one of the queries, if its code is negative */
     uint64_t awaited_generation; /* of the metadata */
     int64_t examined_ms;         /* the event loop's time when all partitions were last examined */
     /* The time of the heartbeat that has brought an empty assignment, or 0. */

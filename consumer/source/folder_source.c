@@ -189,6 +189,8 @@ KRC_COLD static int stop_at_transaction(struct krc_folder_source *s, int64_t pos
     s->evidence = krc_evidence_between(s->stable, end);
     int rc = krc_log_is_stuck(s->log, &s->evidence, s->base.config->transaction_stuck_ms, error);
     s->is_stuck = rc > 0;
+    if (rc < 0)
+        s->evidence.end = 0;
     return rc;
 }
 

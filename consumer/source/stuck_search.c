@@ -144,6 +144,12 @@ struct krc_event krc_stuck_search_note(const struct krc_stuck_search *s, int64_t
     note.partition = s->query.partition;
     note.from = position;
     note.to = s->evidence.end;
-    krc_describe_stuck(&s->evidence, position, utc_ms(s), note.message, sizeof note.message);
+    if (s->step == KRC_STUCK_PROVEN)
+        krc_describe_stuck(&s->evidence, position, utc_ms(s), note.message, sizeof note.message);
+    else
+        snprintf(note.message, sizeof note.message,
+                 "reading has stopped at an open transaction at offset %lld, and the brokers did "
+                 "not respond when krc asked whether it is stuck: try again",
+                 (long long)position);
     return note;
 }

@@ -470,7 +470,8 @@ class Consumer(Handle):
         returned, so that an exception of `on_event` loses nothing; and then until the next poll, so
         that each record can be acknowledged."""
         reader, missing = self.__reader, self.__missing
-        if missing.due and not reader._has_events:
+        if missing.due and not (reader._has_events or missing.behind):
+            closed_at_exit[id(self)] = self  # closing stores the step over the loss
             raise missing.take()
         if not self._handle or reader._handler not in (None, me):
             return None
@@ -485,6 +486,8 @@ class Consumer(Handle):
             return event
         reader._has_events = False
         failure, reader._failure = reader._failure, None
+        if missing.behind and (reader._fetched() or failure or lib.krc_ended(self._handle)):
+            missing.behind.clear()
         if failure is not None and not missing.defers(failure):
             if not reader._is_stopped:
                 raise failure

@@ -40,8 +40,10 @@ def combined(found: list[errors.Error]) -> errors.Error:
 
 
 def is_failure(raised: BaseException | None) -> bool:
-    """sys.exit(0) reports a success, which would be wrong."""
-    return raised is not None and not (isinstance(raised, SystemExit) and not raised.code)
+    """sys.exit(0) reports a success, which would be wrong.  Nobody sees a GeneratorExit."""
+    if isinstance(raised, SystemExit):
+        return bool(raised.code)
+    return raised is not None and not isinstance(raised, GeneratorExit)
 
 
 class Missing:
@@ -52,6 +54,9 @@ class Missing:
         self._takes_events = takes_events
         self._errors: collections.deque[errors.Error] = collections.deque()
         self.is_in_block = False
+        # The partitions with a loss that have neither caught up nor been followed by a batch.  A program
+        # that commits each batch gets past the loss only if that batch comes before the error.
+        self.behind: set[tuple[str, int]] = set()
         # What is read without an end: partitions, and topics or a group, which have None for them.
         self.endless: set[tuple[str | None, int | None]] = set()
 
@@ -66,6 +71,10 @@ class Missing:
     def note(self, event: Event) -> None:
         if event.type in LOSSES and not self._takes_events:
             self._errors.append(error_of(event))
+            if event.type is not EventType.RECREATED:
+                self.behind.add((event.topic, event.partition))
+        elif event.type is EventType.CAUGHT_UP:
+            self.behind.discard((event.topic, event.partition))
 
     def note_left_out(self, event: Event) -> None:
         error = errors.IncompleteError(event.message)

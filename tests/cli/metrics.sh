@@ -36,7 +36,7 @@ same 'a loss is not an error' 0 "$(value errors_total)"
 agrees 0 read -t txns --isolation-level read_uncommitted --store "$dir/store"
 same 'read bytes' "$(cat "$LOGS"/txns-[01]/*.log | wc -c)" "$(value partition_read_bytes_total)"
 same 'committed' 401 "$(value partition_committed_offset)"
-agrees 0 replay --to "sqlite:$dir/table"
+agrees 3 replay --to "sqlite:$dir/table"
 agrees 3 replay -o 0 --to "$dir/to" --jobs 3 --rotate 64KiB
 same 'written' "$(cat "$dir"/to/*.jsonl | wc -c)" "$(value sink_written_bytes_total)"
 same 'all is committed' "$(value sink_written_bytes_total) 0" \

@@ -13,7 +13,8 @@ shape='select(.offset != null) | [.partition, .offset, .timestamp, .timestampTyp
 for level in read_committed read_uncommitted; do
     for file in "$EXPECTED"/*."$level".jsonl.gz; do
         topic=$(basename "$file" ".$level.jsonl.gz")
-        run 0 read -q -d "$LOGS" -t "$topic" -J --encoding base64 --isolation-level "$level"
+        [ "$topic $level" = 'txns-open read_committed' ] && wanted=3 || wanted=0
+        run $wanted read -q -d "$LOGS" -t "$topic" -J --encoding base64 --isolation-level "$level"
         same "$topic, $level" "$(zcat "$file" | jq -c "$shape" | sort)" \
             "$(jq -c "$shape" "$dir/out" | sort)"
     done
@@ -62,7 +63,10 @@ same 'null without -Z' "$nulls" "$(grep -c '^-1 $' "$dir/out")"
 run 0 read -q -d "$LOGS" -t txns -f '%h\n'
 same 'null headers' "$(zcat "$EXPECTED/txns.read_committed.jsonl.gz" | jq -s '[.[].headers // [] |
     .[] | select(.[1] == null)] | length')" "$(grep -ao '=NULL' "$dir/out" | wc -l)"
-expect 0 '' '' read -q -d "$LOGS" -f ''
+run 3 read -q -d "$LOGS" -f ''
+stuck=$(cat "$dir/err")
+same 'a stuck transaction' 'krc: txns-open-0: reading has stopped at offset 136' "${stuck%%,*}"
+expect 0 '' '' read -q -d "$LOGS" -f '' -t txns-open --until 136
 
 # ---- digests: CRC-32C worked out here, bit by bit, from the reference
 expect 0 'trimmed 0 52 90 38 42bf2972' '' read -q -d "$LOGS" -t trimmed --digest
@@ -193,7 +197,7 @@ same 'by verify, too' "$short" "$(cat "$dir/err")"
 # the lost end has a marker, so reading stops before committed records
 cp -r "$LOGS" "$dir/cut"
 truncate -s 20000 "$dir/cut/txns-1/00000000000000000000.log"
-run 0 replay -q -d "$dir/cut" -t txns:1 --to "$dir/cut-saved"
+run 3 replay -q -d "$dir/cut" -t txns:1 --to "$dir/cut-saved"
 same 'the advice' 1 "$(grep -c 'until hwm .* reads the committed records behind' "$dir/err")"
 run 3 replay -q -d "$dir/cut" -t txns:1 --to "$dir/cut-saved" --strict
 same 'without the advice' 60 "$(cat "$dir/cut-saved"/txns-1*.jsonl | wc -l)"
@@ -239,7 +243,7 @@ for log in "$LOGS"/txns-segments-0/*.log; do
 done
 
 # ---- accounts
-run 0 read -d "$LOGS" -f '' --account json
+run 3 read -d "$LOGS" -f '' --account json
 same 'txns-open' '0 136 78 48 10 0 0 0 63' "$(account txns-open 0)"
 same 'compacted' '0 566 26 0 27 513 0 0 0' "$(account compacted 0)"
 same 'trimmed' '52 90 38 0 0 0 0 0 0' "$(account trimmed 0)"
@@ -277,8 +281,8 @@ for policy in none error; do
 done
 
 # ---- -O
-expect 0 'trimmed 0 52 - 90 90 90 90
-txns-open 0 0 - 136 136 199 199' '' read -q -d "$LOGS" -t trimmed -t txns-open -f '' -O
+expect 3 'trimmed 0 52 - 90 90 90 90
+txns-open 0 0 - 136 136 199 199' "$stuck" read -q -d "$LOGS" -t trimmed -t txns-open -f '' -O
 expect 0 '{"topic":"trimmed","partition":0,"logStartOffset":52,"committedOffset":null,"position":90,"lastStableOffset":90,"highWatermark":90,"logEndOffset":90}' \
     '' read -q -d "$LOGS" -t trimmed -J -o latest -O
 
@@ -387,11 +391,13 @@ same 'and left alone' 'no database at all, but long enough to be looked at' \
 cp -r "$LOGS" "$dir/damaged"
 damage "$dir/damaged/codec-zstd-0/00000000000000000000.log" 3000
 broken='codec-zstd-0 is corrupt at offsets 19 to 32, byte 2587 of DIR/damaged/codec-zstd-0/00000000000000000000.log: the batch'"'"'s checksum 0x53e6f7ee does not match its bytes'
-expect 1 '' "krc: $broken" read -q -d "$dir/damaged" -f ''
+expect 1 '' "krc: $broken
+$stuck" read -q -d "$dir/damaged" -f ''
 run 1 read -d "$dir/damaged" -f '' --account json
 same 'holds before it' '0 19 19 0 0 0 0 0 0' "$(account codec-zstd 0)"
 same 'others are read' '0 980 600 321 59 0 0 0 0' "$(account txns-segments 0)"
-expect 3 '' "krc: codec-zstd-0: skipped up to offset 33: $broken" \
+expect 3 '' "krc: codec-zstd-0: skipped up to offset 33: $broken
+$stuck" \
     read -q -d "$dir/damaged" -f '' --skip-corrupt
 run 3 read -d "$dir/damaged" -t codec-zstd -f '' --skip-corrupt --account json
 same 'skipped' '0 750 736 0 0 0 0 14 0' "$(account codec-zstd 0)"

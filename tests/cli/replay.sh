@@ -31,15 +31,17 @@ each() { # each SUFFIX FILTER READ-ARGUMENTS...: all files of $to against what i
     done
     rm -rf "$to"
 }
-expect 0 '' '' replay -q -d "$LOGS" --to "$to"
+# The topic txns-open has a stuck transaction, so a replay of all topics is incomplete.
+stuck=$(records txns-open-0 -f '' 2>&1)
+expect 3 '' "$stuck" replay -q -d "$LOGS" --to "$to"
 each .jsonl cat -J
-run 0 replay -q -d "$LOGS" --to "$to" --jobs 4
+run 3 replay -q -d "$LOGS" --to "$to" --jobs 4
 each .jsonl cat -J
-run 0 replay -q -d "$LOGS" --to "$to" --encoding base64 --compress gzip
+run 3 replay -q -d "$LOGS" --to "$to" --encoding base64 --compress gzip
 each .jsonl.gz 'gzip -dc' -J --encoding base64
-run 0 replay -q -d "$LOGS" --to "$to" --compress zstd -X commit.interval.bytes=4000
+run 3 replay -q -d "$LOGS" --to "$to" --compress zstd -X commit.interval.bytes=4000
 each .jsonl.zst 'zstd -qdc' -J
-run 0 replay -q -d "$LOGS" --to "$to" --format raw -D '\x00|'
+run 3 replay -q -d "$LOGS" --to "$to" --format raw -D '\x00|'
 each .raw cat -D '\x00|'
 
 # rotated: the parts in the order of their names are the whole
@@ -72,10 +74,10 @@ notes() {
     run 0 replay -d "$LOGS" --to "$to" "$@"
     sed -n 's/.* so its line has "\([a-zA-Z64]*\)" instead .* may be mixed.*/\1/p' "$dir/err" | sort | xargs
 }
-same 'notes about base64' valueBase64 "$(notes --jobs 3)"
+same 'notes about base64' valueBase64 "$(notes -t '^codec-' --jobs 3)"
 same 'notes about text' '' "$(notes -t compacted)"
-same 'notes with one form' '' "$(notes --encoding base64)"
-same 'notes about raw values' '' "$(notes --format raw)"
+same 'notes with one form' '' "$(notes -t '^codec-' --encoding base64)"
+same 'notes about raw values' '' "$(notes -t '^codec-' --format raw)"
 
 # segments: krc reads the same records from them; first and next differ, for what was aborted and
 # left out at the ends is no offset of theirs
@@ -83,7 +85,7 @@ counts() {
     "$KRC" read -q -d "$1" --digest | grep -v ' 0 00000000$' | cut -d' ' -f1,2,5,6
 }
 rm -rf "$to"
-run 0 replay -q -d "$LOGS" --to "$to" --format segment
+run 3 replay -q -d "$LOGS" --to "$to" --format segment
 same 'segments' "$(counts "$LOGS")" "$(counts "$to")"
 run 0 replay -q -d "$to" --to "$dir/again" --format segment
 same 'segments of segments' "$(counts "$LOGS")" "$(counts "$dir/again")"
@@ -91,7 +93,7 @@ rm -rf "$to" "$dir/again"
 
 # SQLite, against the JSON lines in base64
 db=$dir/records.db
-expect 0 '' '' replay -q -d "$LOGS" --to "sqlite:$db"
+expect 3 '' "$stuck" replay -q -d "$LOGS" --to "sqlite:$db"
 "$KRC" read -q -d "$LOGS" -J >"$dir/text"
 "$KRC" read -q -d "$LOGS" -J --encoding base64 | jq -r '[.topic, .partition, 1, .offset, .timestamp,
     .timestampType, .leaderEpoch, (.key // "null"), (.value // "null")] | map(tostring) |
@@ -122,7 +124,7 @@ same 'headers' 0 $?
 same 'blobs' 0 "$(sqlite3 "$db" "SELECT count(*) FROM records WHERE typeof(key) NOT IN ('blob', 'null')
     OR typeof(value) NOT IN ('blob', 'null')")"
 sqlite3 "$db" .dump >"$dir/whole"
-run 0 replay -q -d "$LOGS" --to "sqlite:$db"
+run 3 replay -q -d "$LOGS" --to "sqlite:$db"
 same 'again changes nothing' "$(cksum <"$dir/whole")" "$(sqlite3 "$db" .dump | cksum)"
 
 # ---- stopped and started again, the result is that of one run
@@ -178,16 +180,16 @@ killed() { # killed TARGET FILES: three times, when the files have grown, then t
         kill -9 $pid 2>/dev/null
         wait $pid 2>/dev/null
     done
-    run 0 replay -q -d "$LOGS" --to "$1" -X commit.interval.bytes=1
+    run 3 replay -q -d "$LOGS" --to "$1" -X commit.interval.bytes=1
 }
 rm -rf "$to" "$dir/whole"
-run 0 replay -q -d "$LOGS" --to "$dir/whole"
+run 3 replay -q -d "$LOGS" --to "$dir/whole"
 killed "$to" "$to/*.jsonl" 2>/dev/null
 same 'killed: files' "$(files "$dir/whole")" "$(files "$to")"
 same 'killed: positions and accounts' "$(dump_store "$dir/whole/krc.db")" \
     "$(dump_store "$to/krc.db")"
 rm -f "$db"*
-run 0 replay -q -d "$LOGS" --to "sqlite:$dir/whole.db"
+run 3 replay -q -d "$LOGS" --to "sqlite:$dir/whole.db"
 killed "sqlite:$db" "$db*" 2>/dev/null
 same 'killed: tables' "$(sqlite3 "$dir/whole.db" .dump | cksum)" "$(sqlite3 "$db" .dump | cksum)"
 

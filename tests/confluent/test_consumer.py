@@ -386,6 +386,16 @@ def test_a_new_store_does_not_skip_the_backlog_of_the_group(cluster, tmp_path, r
     assert first_offset(config) == expected + 1
 
 
+def test_a_failed_first_message_comes_again_despite_latest(cluster):
+    config = cluster.properties | {"auto.offset.reset": "latest"}
+    with pytest.raises(KeyError), subscribed(config) as consumer:
+        until(lambda: consumer.poll(0.01) is None and committed(config) == 50)
+        cluster.produce()
+        raise KeyError(offsets(consumer, 1))
+    with subscribed(config) as consumer:
+        assert offsets(consumer, 1) == [50]
+
+
 def test_a_new_store_does_not_guess_the_offsets_of_a_denied_group(cluster, tmp_path):
     commit_at(cluster.properties, 13)
     cluster.tell("deny-offsets")

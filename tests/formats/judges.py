@@ -73,8 +73,8 @@ def header_of(header):
             "key_bytes": None if text.encode() == key else key}
 
 
-def by_krc_read(*source):
-    lines = krc("read", *source, "-J", "--encoding", "base64").stdout.splitlines()
+def by_krc_read(*source, status=0):
+    lines = krc("read", *source, "-J", "--encoding", "base64", status=status).stdout.splitlines()
     return [{"topic": r["topic"], "partition": r["partition"], "offset": r["offset"],
              "timestamp": None if r["timestamp"] == -1 else r["timestamp"],
              "timestamp_type": r["timestampType"], "leader_epoch": r["leaderEpoch"],

@@ -75,8 +75,9 @@ def test_pages_are_found_by_their_indexes(varied):
 def test_logs_of_real_brokers(tmp_path):
     expected = []
     for logs in sorted(FIXTURES.glob("kafka-*")):
-        krc("replay", "-d", logs, "--to", tmp_path / logs.name, *PARQUET, "--jobs", 2)
-        expected += by_krc_read("-d", logs)
+        status = 3 if (logs / "txns-open-0").exists() else 0  # its transaction is stuck
+        krc("replay", "-d", logs, "--to", tmp_path / logs.name, *PARQUET, "--jobs", 2, status=status)
+        expected += by_krc_read("-d", logs, status=status)
     for judge in JUDGES:
         assert_same(expected, judge(parquet_files(tmp_path)))
 

@@ -67,11 +67,11 @@ def put(place, files):
     return place
 
 
-def make_archive(minio, directory, place, *flags):
+def make_archive(minio, directory, place, *flags, status=0):
     first, other = directory, Prefix(minio)
     if place in ("bucket", "downloaded"):
         first, other = other, first
-    krc("replay", "--to", first, *flags)
+    krc("replay", "--to", first, *flags, status=status)
     return put(other, files_of(first)) if place.endswith("loaded") else first
 
 

@@ -311,7 +311,7 @@ def test_a_wrong_clock_among_commits_that_are_gone(prefix, tmp_path):
 
 
 def test_traces_of_compaction(tmp_path):
-    krc("replay", "-d", FIXTURES / "kafka-4.3.1", "--to", tmp_path, "--rotate", "4KiB")
+    krc("replay", "-d", FIXTURES / "kafka-4.3.1", "--to", tmp_path, "--rotate", "4KiB", status=3)
     spared, forced = (
         {row["topic"] for row in rows("prune", tmp_path, "--before", "@2100-01-01", *flags)}
         for flags in ([], ["--force"])

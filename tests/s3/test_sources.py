@@ -39,7 +39,7 @@ BOTH = pytest.mark.parametrize("format", ["segment", "jsonl"])
 @pytest.fixture
 def archive(minio, tmp_path, monkeypatch):
     monkeypatch.setenv("AWS_ENDPOINT_URL", minio.url)
-    return lambda place, *flags: make_archive(minio, tmp_path / f"{next(numbers)}", place, *flags)
+    return lambda *how, **named: make_archive(minio, tmp_path / f"{next(numbers)}", *how, **named)
 
 
 def offsets(*flags, status=0):
@@ -116,8 +116,10 @@ def test_other_formats_are_listed_and_verified(archive, format, place):
 @pytest.mark.parametrize("logs", sorted(FIXTURES.glob("kafka-*")), ids=lambda path: path.name)
 def test_lines_give_back_the_records_of_all_versions(archive, logs):
     source = ["-d", logs, *["--kafka-0.7"] * ("-0.7" in logs.name)]
-    path = archive("directory", *source, "--rotate", "32KiB")
-    assert krc("read", "-d", path, "-J").stdout == krc("read", *source, "-J").stdout != b""
+    status = 3 if (logs / "txns-open-0").exists() else 0  # its transaction is stuck
+    path = archive("directory", *source, "--rotate", "32KiB", status=status)
+    wanted = krc("read", *source, "-J", status=status).stdout
+    assert krc("read", "-d", path, "-J").stdout == wanted != b""
 
 
 def test_markers_decide_if_the_replay_has_not(archive):
@@ -127,7 +129,9 @@ def test_markers_decide_if_the_replay_has_not(archive):
         "bucket", *source, "-t", "__transaction_state", *SMALL, *uncommitted, "--format", "segment"
     )
     for flags in ([], uncommitted, ["-o", 50]):
-        assert rows("read", "-d", path, *flags) == rows("read", *source, *flags)
+        status = 0 if flags is uncommitted else 3  # the transaction is stuck
+        wanted = rows("read", *source, *flags, status=status)
+        assert rows("read", "-d", path, *flags, status=status) == wanted
     assert rows("txns", "-d", path, "-t", "txns") == rows("txns", *TXNS) != []
     path = archive("directory", *source, *uncommitted)
     assert rows("read", "-d", path, *uncommitted) == rows("read", *source, *uncommitted)

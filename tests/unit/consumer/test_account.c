@@ -159,7 +159,9 @@ static struct krc_position read_fixture(const char *topic, int partition)
 {
     krc *handle = consume_open(FIXTURES "kafka-4.3.1", NULL);
     consume_assign(handle, topic, partition, KRC_EARLIEST, KRC_NO_END);
-    ck_assert_ptr_null(strchr(consume_all(handle), '!'));
+    consume_all(handle);
+    ck_assert_int_eq(krc_last_error(handle)->code,
+                     strcmp(topic, "txns-open") == 0 ? KRC_E_INCOMPLETE : KRC_OK);
     struct krc_position at = consume_position(handle, topic, partition);
     krc_close(handle);
     read_dumps("kafka-4.3.1", topic, partition, at.read.from);

@@ -75,7 +75,7 @@ START_TEST(the_leader_deals_out_only_partitions_that_exist)
             world_recreate(&world.topics[1]);
         world.topics[1].count = count;
         serve_unlock();
-        UNTIL(assigned_count() == 2 + (size_t)count, poll_once());
+        UNTIL(assigned_count() == 2 + (size_t)count, (poll_once(), count_recreations()));
     }
     end();
 }

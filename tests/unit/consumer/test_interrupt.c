@@ -90,9 +90,11 @@ static bool read_on(krc *handle, char *text, size_t size)
     bool interrupted = false;
     krc_batch *batch;
     text[0] = '\0';
-    for (int rc; (rc = krc_poll(handle, 0, &batch)) != 0;) {
+    for (int rc; (rc = consume_poll(handle, 0, &batch)) != KRC_E_INCOMPLETE;) {
         struct krc_batch_info info;
-        if (rc < 0) {
+        if (rc == 0 && !krc_ended(handle))
+            continue;
+        if (rc <= 0) {
             ck_assert_int_eq(rc, KRC_E_INTERRUPTED);
             ck_assert_int_eq(krc_last_error(handle)->code, KRC_E_INTERRUPTED);
             ck_assert(!interrupted);
@@ -197,7 +199,7 @@ START_TEST(while_a_replay_runs)
     do {
         at(++when);
         int rc = replay(config);
-        ck_assert(rc == KRC_OK || rc == KRC_E_INTERRUPTED);
+        ck_assert(rc == KRC_OK || rc == KRC_E_INCOMPLETE || rc == KRC_E_INTERRUPTED);
     } while (looks >= when);
     ck_assert_int_gt(when, 5);
     struct krc_buffer stopped = output();
@@ -205,7 +207,7 @@ START_TEST(while_a_replay_runs)
     tempdir_remove();
     setup();
     config = configure(NULL);
-    ck_assert_int_eq(replay(config), KRC_OK);
+    ck_assert_int_eq(replay(config), KRC_E_INCOMPLETE);
     struct krc_buffer undisturbed = output();
     ck_assert_uint_gt(undisturbed.len, 0);
     ck_assert_uint_eq(stopped.len, undisturbed.len);

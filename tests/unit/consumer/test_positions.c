@@ -160,6 +160,38 @@ START_TEST(unfinished_work_holds_the_step_back)
 }
 END_TEST
 
+START_TEST(a_step_includes_no_work_that_only_the_program_may_commit)
+{
+    set("log.gaps", "lost");
+    set("offset.store.file", tempdir_path("offsets.db"));
+    LOCKED((put_plain(&p[0], 3), put_hole(&p[0], 4), put_plain(&p[0], 1)));
+    assign(0, KRC_STORED);
+    krc_done(next_batch(0, 0));
+    wait_for(KRC_EVENT_LOST, 0);
+    krc_release(next_batch(0, 7));
+    settle();
+    close_consumer();
+    assign(0, KRC_STORED);
+    krc_release(next_batch(0, 0));
+}
+END_TEST
+
+START_TEST(closing_passes_the_aborted_records_after_the_last_commit)
+{
+    LOCKED(put_plain(&p[0], 3));
+    start(_i);
+    krc_done(next_batch(0, 0));
+    OK(krc_commit(handle, &error));
+    LOCKED((put_txn(&p[0], 7, 4), put_abort(&p[0], 7)));
+    UNTIL(consume_position(handle, "t", 0).position == 8, poll_once());
+    close_consumer();
+    LOCKED(world_delete(&p[0], 8));
+    start(_i);
+    wait_for(KRC_EVENT_CAUGHT_UP, 0);
+    ck_assert_str_eq(consume_account(handle, "t", 0), "8-8");
+}
+END_TEST
+
 START_TEST(a_step_back_after_a_truncation_is_stored_too)
 {
     LOCKED((put_plain(&p[0], 10), p[0].committed = 50));
@@ -219,8 +251,10 @@ int main(void)
     tcase_add_loop_test(tc, the_trimmed_start_of_an_idle_partition_is_lost_once, 0, KINDS);
     tcase_add_loop_test(tc, a_step_waits_for_the_event_and_includes_no_later_batch, 0, WITH_STORE);
     tcase_add_loop_test(tc, the_step_is_stored_when_an_ignored_loss_fails_a_poll, 0, KINDS);
+    tcase_add_loop_test(tc, closing_passes_the_aborted_records_after_the_last_commit, 0, KINDS);
     tcase_add_loop_test(tc, closing_does_not_pass_a_loss_that_nobody_has_taken, 0, WITH_STORE);
     tcase_add_loop_test(tc, unfinished_work_holds_the_step_back, 0, 2);
+    tcase_add_test(tc, a_step_includes_no_work_that_only_the_program_may_commit);
     tcase_add_loop_test(tc, a_step_back_after_a_truncation_is_stored_too, 0, WITH_STORE);
     tcase_add_test(tc, a_step_does_not_replace_another_clients_commit);
     tcase_add_loop_test(tc, other_consumers_store_nothing, 0, 5);

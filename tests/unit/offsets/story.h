@@ -161,6 +161,10 @@ static void do_join(void)
 /* To an offset, or to "start" or "end", which are unknown until they are "found". */
 static void do_seek(void)
 {
+    if (has("stored")) { /* "stored" or "start" must follow */
+        krc_work_seek(&work, KRC_STORED, is_garbage_collected);
+        return;
+    }
     krc_work_seek(&work,
                   has("end")     ? KRC_LATEST
                   : has("start") ? KRC_EARLIEST

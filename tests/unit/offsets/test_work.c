@@ -109,6 +109,8 @@ START_TEST(without_finished_work_only_a_start_or_passed_offsets_are_committed)
           "commit start = 0..0* tentative, choose start = none"),
          "start 20, foreign, choose start = none, read a, ack 30, foreign, choose = 20..30",
          "start 20, name 5, choose start = none",
+         "start 10, seek stored, start 20, choose start = 20..20* tentative",
+         "start 10, read a, release a, seek stored, start 30, choose start = 10..10* tentative",
          "stored 59, marker, choose = none, choose start = none, choose passed = 59..60 tentative",
          "stored 0, lose 1, choose start = 0..1* tentative",
          /* the start is kept, not the target of a seek */

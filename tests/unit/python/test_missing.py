@@ -5,6 +5,7 @@ import contextlib
 import logging
 import re
 import sqlite3
+import subprocess
 import sys
 
 import pytest
@@ -99,7 +100,35 @@ def test_an_endless_run_raises_once_and_continues(cluster, silenced, how, is_asy
                 offsets += batch.offsets()
             except LostError:
                 losses.append(len(offsets))
-    assert offsets == [*range(20, 100)] and losses in ([0], [10])
+    assert offsets == [*range(20, 100)] and losses == [10]
+
+
+@pytest.mark.parametrize("how", ["subscribe", "join"])
+def test_a_service_with_manual_commits_gets_past_a_loss(cluster, how):
+    lose(cluster)
+    with pytest.raises(LostError):
+        with krc.Consumer(cluster.properties | {"commit.manual": how == "join"}) as consumer:
+            getattr(consumer, how)("t")
+            for batch in consumer:
+                consumer.commit(batch)
+    assert committed(cluster.properties) == 30
+
+
+def test_a_job_that_dies_of_a_loss_has_stored_the_step_over_it(cluster):
+    lose(cluster, 100)
+    program = (
+        f"import krc; consumer = krc.Consumer({cluster.properties | {'enable.auto.commit': True}});"
+        "consumer.subscribe('t', until=krc.PRESENT_END); list(consumer)"
+    )
+    runs = [subprocess.run([sys.executable, "-c", program], capture_output=True) for _ in "12"]
+    assert b"LostError" in runs[0].stderr and [run.returncode for run in runs] == [1, 0]
+
+
+def test_a_member_of_a_log_directory_fails_behind_a_stuck_transaction():
+    with pytest.raises(IncompleteError, match="transaction"):
+        with krc.Consumer({"log.dirs": "tests/data/fixtures/kafka-4.3.1", "group.id": "g"}) as consumer:
+            consumer.join("txns-open")
+            list(consumer)
 
 
 def test_after_a_stop_the_end_of_the_block_raises(cluster):
@@ -163,6 +192,17 @@ def test_only_a_successful_exit_is_replaced(cluster, spoil, other):
     assert (raised.value is other) == (other.args != (0,))
     if raised.value is other and sys.version_info >= (3, 11):
         assert re.match("krc: .*t-0: ", other.__notes__.pop())
+
+
+def test_a_generator_that_is_left_early_raises_the_loss(cluster):
+    def batches():
+        with krc.Consumer(cluster.properties) as consumer:
+            consumer.subscribe("t", until=krc.PRESENT_END)
+            yield from consumer
+
+    lose(cluster)
+    with pytest.raises(LostError), contextlib.closing(batches()) as generator:
+        next(generator)
 
 
 # ---- The end

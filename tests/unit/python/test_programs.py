@@ -3,6 +3,7 @@
 import contextlib
 import os
 import re
+import shutil
 import signal
 import sqlite3
 import subprocess
@@ -68,9 +69,9 @@ def command_of(tmp_path_factory):
 
     def compiled(name):
         if not (path := folder / re.sub(r"\W", "-", name)).exists():
-            saver = ["-DSAVER_SQLITE", "examples/saver/saver.c", "-lsqlite3"] * ("saver" in name)
+            saver = ["-DSAVER_SQLITE", "examples/saver/saver.c"] * ("saver" in name)
             flags = "-w", "-Iinclude", "-Iexamples/saver", f"-L{build}", f"-Wl,-rpath,{build}"
-            command = "cc", *flags, "-xc", "-", *saver, "-o", path, "-lkrc"
+            command = "cc", *flags, "-xc", "-", *saver, "-o", path, "-lkrc", "-lsqlite3"
             subprocess.run(command, input=text_of(name).encode(), check=True)
         return path
 
@@ -96,6 +97,7 @@ class Site(Cluster):
     @contextlib.contextmanager
     def running(self, name, arguments):
         command = self.command_of(name, self.address) + arguments.format(**vars(self)).split()
+        command = ["env", "--default-signal=INT", *command]  # a background job ignores it
         paths = map(os.path.abspath, os.environ["PYTHONPATH"].split(":"))
         environment = os.environ | {"PYTHONPATH": ":".join(paths)}
         with (self.folder / "out").open("w") as out, (self.folder / "err").open("w") as err:
@@ -184,6 +186,14 @@ def test_the_work_before_a_stuck_transaction_is_saved(site, name):
         with site.running(name, arguments) as process:
             assert process.wait(30) == 3 and "transaction" in site.said()
         assert result in site.said("out")
+
+
+def test_the_tutorial_saves_its_rows_before_a_stuck_transaction(site):
+    shutil.copytree("tests/data/fixtures/kafka-4.3.1/txns-open-0", site.folder / "logs/t-0")
+    with site.running("sqlite.md#sizes.c", "") as process:
+        assert process.wait(60) == 3 and "transaction" in site.said()
+    with contextlib.closing(sqlite3.connect(site.folder / "app.db")) as db:
+        assert db.execute(STORE).fetchall() == [(136,)]
 
 
 @pytest.mark.parametrize("name", RESUMING)

@@ -14,8 +14,8 @@ static krc_error error __attribute__((unused));
 
 static inline void build_consumer(void)
 {
-    static char group[] = "g";
-    config = (krc_config){.group_id = group, .auto_commit = true};
+    static char group[] = "g", rack[] = "";
+    config = (krc_config){.group_id = group, .client_rack = rack, .auto_commit = true};
     client = (struct krc_client){0};
     handle = (krc){.config = &config,
                    .client = &client,

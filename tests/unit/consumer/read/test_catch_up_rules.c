@@ -479,10 +479,12 @@ START_TEST(only_a_refused_partition_of_a_cluster_is_tried_again)
     parts[0].failure = _i == OTHER_ERROR ? KRC_E_CORRUPT : KRC_E_REFUSED;
     parts[0].topic = _i == IN_FOLDER ? NULL : &topic_t;
     parts[0].tracker.offsets.position = _i == WITHOUT_POSITION ? -1 : 0;
+    parts[0].tracker.offsets.committed = -1;
     handle.end.step = KRC_RUN_IS_OVER;
     if (_i <= WITHOUT_POSITION) {
         fail_at(retries[_i], KRC_E_NOMEM);
         RETURNS(begin(), KRC_E_NOMEM, retries[_i]);
+        ck_assert(handle.reader.catching_up.is_running); /* krc_read then frees its queries */
     }
     RETURNS(begin(), KRC_OK, retries[_i]);
     ck_assert(handle.end.step == KRC_RUN_READS);

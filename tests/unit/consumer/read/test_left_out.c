@@ -209,6 +209,23 @@ START_TEST(catching_up_reads_a_refused_partition_once_it_may)
 }
 END_TEST
 
+START_TEST(a_retried_partition_leaves_another_clients_commit_alone)
+{
+    LOCKED((put_plain(&p[0], 5), p[0].committed = _i ? 5 : 0));
+    assign(0, KRC_STORED);
+    consume_assign(handle, "u", 0, KRC_EARLIEST, KRC_NO_END);
+    expect_success(BY_CATCHING_UP, _i ? 0 : 5);
+    OK(krc_commit(handle, &error));
+    deny("t", WORLD_READ);
+    ck_assert_int_eq(read_within(SOON_MS), KRC_E_REFUSED);
+    deny("t", 0);
+    LOCKED(p[0].committed = 2);
+    expect_success(BY_CATCHING_UP, 0);
+    OK(krc_commit(handle, &error));
+    ck_assert_int_eq(committed(0), 2);
+}
+END_TEST
+
 /* The other tests' coordinator answers at once, but a real one heartbeats only every few seconds. */
 START_TEST(a_member_catches_up_with_an_added_partition)
 {
@@ -263,5 +280,6 @@ int main(void)
     tcase_add_loop_test(tc, catching_up_reads_a_refused_partition_once_it_may, 0, 8);
     tcase_add_loop_test(tc, a_member_catches_up_with_an_added_partition, 0, 2);
     tcase_add_test(tc, a_first_catching_up_outlasts_a_lagging_follower);
+    tcase_add_loop_test(tc, a_retried_partition_leaves_another_clients_commit_alone, 0, 2);
     return end_tests("consumer/read/left out", tc);
 }

@@ -44,10 +44,26 @@ static void put_aged_marker(int64_t age_ms, int64_t producer)
     build_marker_at(&p[0].log, p[0].end++, producer, 0, 1, krc_now_ms() - age_ms);
 }
 
+static void (*edit_of_server)(enum krc_api_name api, void *response);
+static int64_t first_ms;
+
+/* As a real broker does, the response names the timestamp of the record that it has found. */
+static void name_first_time(enum krc_api_name api, void *response)
+{
+    const struct krc_list_offsets_response *found = response;
+    edit_of_server(api, response);
+    for (int32_t i = 0; api == KRC_API_LIST_OFFSETS && i < found->topics->partition_count; i++)
+        if (found->topics->partitions[i].offset == 0)
+            found->topics->partitions[i].timestamp = first_ms;
+}
+
 /* Five records are stable, and the transaction begins at offset 5. */
 static void build(const struct scene *s)
 {
     serve_lock();
+    edit_of_server = world.edit;
+    world.edit = name_first_time;
+    first_ms = krc_now_ms() - s->before;
     put_aged(s->before, 0, s->is_stamped, 5);
     for (int i = 0; i < (s->is_large ? 100 : 2); i++)
         put_aged(s->own, OWN, s->is_stamped, s->is_large ? 1000 : 1);
