@@ -12,6 +12,7 @@ static void expect_commit(struct krc_assigned_partition *assigned)
 void krc_assigned_progressed(struct krc_assigned_partition *assigned)
 {
     krc *handle = assigned->krc;
+    assigned->finishes++;
     expect_commit(assigned);
     if (handle->assigner != NULL && handle->assigner->progressed != NULL)
         handle->assigner->progressed(handle);

@@ -52,6 +52,9 @@ struct krc_assigned_partition {
     /* The number of the topic's partitions that the next commit records in the offset store, or -1. */
     int32_t count_to_record;
     struct krc_chosen_position chosen;
+    /* How often the application has finished records, and that count when the last commit of its work
+     * began.  Offsets cannot tell this, because a retry or a truncation starts their account anew. */
+    uint64_t finishes, committed_finishes;
     int64_t last_commit; /* this consumer's last committed offset, in any history, or -1 */
     uint32_t seeks;
     /* The last seek was to an offset or to an end of the log, not to the committed offset. */

@@ -71,7 +71,8 @@ static void record_doubts(krc *handle)
 
 void krc_leave_out(krc *handle, const char *text)
 {
-    struct krc_event cause = krc_note_event(KRC_KIND_END_INCOMPLETE, "", text);
+    struct krc_event cause = krc_note_event(KRC_KIND_END_INCOMPLETE, "", "");
+    snprintf(cause.message, sizeof cause.message, "%.*s", (int)sizeof cause.message - 1, text);
     krc_push_event(handle, &cause);
 }
 

@@ -37,7 +37,7 @@ static struct krc_choice choose_by(const struct krc_assigned_partition *assigned
 static bool may_include_work(const struct krc_assigned_partition *assigned)
 {
     const krc *handle = assigned->krc;
-    return assigned->last_commit >= assigned->work.last_ack ||
+    return !krc_has_uncommitted_work(assigned) ||
            (!krc_is_staging(handle) && (handle->config->auto_commit || krc_is_in_group(handle)));
 }
 
@@ -115,6 +115,7 @@ int krc_commit_job_add(struct krc_commit_job *job, struct krc_chosen_offset offs
         offset.partition = a->place.partition;
         offset.topic_id = a->place.topic_id;
         offset.opening = a->opening;
+        offset.finishes = a->finishes;
         offset.seek_generation = a->tracker.offsets.seek_generation;
         offset.history = a->history.number;
     }
@@ -150,6 +151,8 @@ int krc_record_commit(const struct krc_chosen_offset *chosen, enum krc_commit_sc
     struct krc_tracker *tracker = &assigned->tracker;
     int64_t offset = chosen->mark.offset;
     assigned->last_commit = offset;
+    if (!krc_is_named(scope) && !krc_is_upkeep(scope))
+        assigned->committed_finishes = chosen->finishes;
     krc_release_start(assigned);
     if (chosen->history != assigned->history.number)
         return KRC_OK;

@@ -92,7 +92,7 @@ void krc_keep_passed_offsets(krc *handle)
     for (struct krc_assigned_partition *a = handle->changed; a != NULL; a = a->next_changed) {
         const struct krc_work *work = &a->work;
         int64_t committed = krc_work_committed_offset(work);
-        if (work->current == NULL && committed >= 0 && committed >= work->last_ack &&
+        if (work->current == NULL && committed >= 0 && !krc_has_uncommitted_work(a) &&
             work->offsets->position > committed)
             krc_keep_position(a);
     }

@@ -36,10 +36,15 @@ struct krc_chosen_offset {
     /* The partition's state when the commit began.  If the position has jumped or the history has
      * changed since, the commit's result is partly or wholly ignored. */
     struct krc_uuid topic_id;
-    uint64_t opening;
+    uint64_t opening, finishes;
     uint32_t seek_generation;
     int32_t history;
 };
+
+static inline bool krc_has_uncommitted_work(const struct krc_assigned_partition *assigned)
+{
+    return assigned->finishes != assigned->committed_finishes;
+}
 
 static inline struct krc_commit_machine *krc_machine_of(krc *handle)
 {

@@ -550,7 +550,7 @@ enum {
         "The categories of the debug trace, separated by commas. The trace has a line per " \
         "connection, request, response and state change (--trace; in C, see " \
         "krc_config_set_trace)."), \
-    P_MS(P_READING, "transaction.stuck.ms", "960000", transaction_stuck_ms, 0, INT32_MAX, \
+    P_MS(P_READING, "transaction.stuck.ms", "960000", transaction_stuck_ms, 0, INT64_MAX, \
         "The age from which an open transaction counts as stuck. A run with an end fails if such " \
         "a transaction hides records. Keep it above the brokers' transaction.max.timeout.ms."), \
     P_CHOICE(P_READING, "truncation.reset", "policy, nearest", "nearest", krc_value_choice, \

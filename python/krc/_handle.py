@@ -1,9 +1,9 @@
 """What Consumer and Admin share: a handle of libkrc that threads, signals and forks cannot harm."""
 import atexit
-import contextlib
 import ctypes
 import functools
 import os
+import sys
 import threading
 import weakref
 from collections.abc import Callable
@@ -98,5 +98,7 @@ closed_at_exit: "weakref.WeakValueDictionary[int, Handle]" = weakref.WeakValueDi
 def close_members() -> None:
     """A heartbeat thread must not use OpenSSL while that cleans up."""
     for handle in list(closed_at_exit.values()):
-        with contextlib.suppress(errors.LostError):  # it is logged, and nobody could catch it
+        try:
             handle.close()
+        except errors.LostError as error:  # nobody could catch it
+            sys.excepthook(type(error), error, None)

@@ -56,9 +56,13 @@ class Missing:
         self.is_in_block = False
         # The partitions with a loss that have neither caught up nor been followed by a batch.  A program
         # that commits each batch gets past the loss only if that batch comes before the error.
-        self.behind: set[tuple[str, int]] = set()
+        self.behind: set[tuple[str, int | None]] = set()
         # What is read without an end: partitions, and topics or a group, which have None for them.
         self.endless: set[tuple[str | None, int | None]] = set()
+
+    def __del__(self) -> None:
+        """Python prints this exception, whatever the program has done to its logging."""
+        self.raise_all(None)
 
     def __len__(self) -> int:
         return len(self._errors)
@@ -94,6 +98,7 @@ class Missing:
         if not self._errors:
             return
         error = combined([*self._errors])
+        self._errors.clear()
         if not is_failure(raised):
             raise error
         if add_note := getattr(raised, "add_note", None):  # since Python 3.11
@@ -101,8 +106,5 @@ class Missing:
 
     def end_block(self, exception: tuple[object, ...]) -> None:
         """Takes the arguments of __exit__."""
-        try:
-            self.raise_all(next((it for it in exception if isinstance(it, BaseException)), None))
-        finally:
-            self.is_in_block = False
-            self._errors.clear()
+        self.is_in_block = False
+        self.raise_all(next((it for it in exception if isinstance(it, BaseException)), None))

@@ -107,10 +107,10 @@ def test_the_url_of_a_registrys_own_client(name):
         krc.Consumer({name: "http://127.0.0.1:1"})
 
 
-def test_krc_confluent_says_that_it_does_not_decode(topic, caplog):
+def test_krc_confluent_refuses_to_decode(topic):
     properties = topic.write([b"1"]).properties(group_id="g", decode_key="bytes")
-    krc.confluent.Consumer(properties).close()
-    assert "decode.value is ignored" in caplog.text and "decode.key" not in caplog.text
+    with pytest.raises(Exception, match=r"does not support decode\.value"):
+        krc.confluent.Consumer(properties)
 
 
 def test_the_advice_for_a_refused_certificate(topic):

@@ -24,7 +24,7 @@ for target in "$dir/to" "sqlite:$dir/to.db"; do
         replay -q -d "$LOGS" --to "$target" -X commit.interval.bytes=1000
     kill -9 $owner
     wait $owner 2>/dev/null
-    run 0 replay -q -d "$LOGS" --to "$target" -X commit.interval.bytes=1000
+    run 3 replay -q -d "$LOGS" --to "$target" -X commit.interval.bytes=1000
 done
 "$KRC" replay -q -d "$LOGS" --to "$dir/whole"
 same 'after a killed owner' '' "$(diff -r -x 'krc.*' "$dir/whole" "$dir/to")"
@@ -53,7 +53,7 @@ full() { # full FILE ARGUMENTS...: the run must fail, and name a matching file
 
 full 'to/.*jsonl' replay -q -d "$LOGS" --to "$disk/to"
 larger
-run 0 replay -q -d "$LOGS" --to "$disk/to"
+run 3 replay -q -d "$LOGS" --to "$disk/to"
 same 'files after a full disk' '' "$(diff -r -x 'krc.*' "$dir/whole" "$disk/to")"
 same 'offsets after a full disk' "$(dump_store "$dir/whole/krc.db")" \
     "$(dump_store "$disk/to/krc.db")"
@@ -61,8 +61,8 @@ same 'offsets after a full disk' "$(dump_store "$dir/whole/krc.db")" \
 anew 400k
 full 'to.db' replay -q -d "$LOGS" --to "sqlite:$disk/to.db"
 larger
-run 0 replay -q -d "$LOGS" --to "sqlite:$disk/to.db"
-run 0 replay -q -d "$LOGS" --to "sqlite:$dir/whole.db"
+run 3 replay -q -d "$LOGS" --to "sqlite:$disk/to.db"
+run 3 replay -q -d "$LOGS" --to "sqlite:$dir/whole.db"
 same 'rows after a full disk' "$(sqlite3 "$dir/whole.db" .dump | cksum)" \
     "$(sqlite3 "$disk/to.db" .dump | cksum)"
 
@@ -95,5 +95,5 @@ for begun in "replay -q -d $LOGS -t txns --to $dir/other --store $disk/store.db"
         "$(grep -c "^krc: cannot begin a transaction in the offset store $disk/store.db: .*permissions of the directory$" "$dir/err")"
 done
 mount -o remount,rw,size=64m "$disk"
-run 0 replay -q -d "$LOGS" --to "$disk/to"
+run 3 replay -q -d "$LOGS" --to "$disk/to"
 same 'files after a disk that could only be read' '' "$(diff -r -x 'krc.*' "$dir/whole" "$disk/to")"

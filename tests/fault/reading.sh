@@ -17,13 +17,13 @@ with() {
     KRC_FAULT=$fault KRC_FAULT_LOG=$dir/calls LD_PRELOAD=$SHIM "$KRC" "$@" >"$dir/out" 2>&1
 }
 
-# sweep ACTION KIND CAUSE ARGUMENTS...
+# sweep ACTION KIND CAUSE ARGUMENTS...; without a fault, the status is $usual_status
 sweep() {
     action=$1 kind=$2 cause=$3
     shift 3
     : >"$dir/calls"
     with count "$@"
-    same "exit status of $*" 0 $?
+    same "exit status of $*" $usual_status $?
     usual=$(cat "$dir/out")
     calls=$(grep -cx "$kind" "$dir/calls")
     same "$* has calls of the kind $kind" 0 $?
@@ -33,14 +33,16 @@ sweep() {
         if grep -qE "$cause" "$dir/out"; then
             same "exit status of $* with $fault" 1 $status
         else
-            same "$* with $fault" "0 $usual" "$status $(cat "$dir/out")"
+            same "$* with $fault" "$usual_status $usual" "$status $(cat "$dir/out")"
         fi
     done
 }
 
 for calls_of in open stat list read; do
-    sweep fail $calls_of 'Input/output error' verify -d "$dir/data"
+    usual_status=3 # the transaction is stuck
     sweep fail $calls_of 'Input/output error' read -d "$dir/data/txns-open-0" -o 130 -f '%o\n'
+    usual_status=0
+    sweep fail $calls_of 'Input/output error' verify -d "$dir/data"
 done
 sweep eintr read 'a read is repeated, so no cause is expected' verify -d "$dir/data"
 sweep fail malloc 'out of memory|Cannot allocate memory' verify -d "$dir/data" -t '^txns'

@@ -27,6 +27,7 @@ JOIN_CONSUMER = f"{JOIN} -X group.protocol=consumer"
 JOIN_TABLE = f"{TABLE} -g g --join"
 FOLDER = "replay -d logs -t txns:0 -t trimmed --to disk/to -X commit.interval.bytes=30000"
 FEW_FDS = "NOFILE=34"  # the partitions share one descriptor
+NEVER_STUCK = f"-Xtransaction.stuck.ms={2**62}"
 READ = f"read {ONLINE} -t t -e -J -g g"
 STORE = "--store disk/krc.db"
 IMPORT = f"offsets import {ONLINE} -g g ../offsets.csv"
@@ -85,7 +86,7 @@ COMMANDS = {
     "few-fds-segment": Command(f"{FOLLOW} --format segment {FEW_FDS}", mode="growing"),
     "few-fds-join": Command(f"{JOIN} {FEW_FDS}", joined),
     "folder-jobs": Command(f"{FOLDER} --jobs 3 --rotate 8KiB"),
-    "folder-segment": Command(f"{FOLDER} -t txns-open --format segment {STORE}"),
+    "folder-segment": Command(f"{FOLDER} -t txns-open {NEVER_STUCK} --format segment {STORE}"),
     "decode": Command(f"replay {AVRO} --to sqlite:disk/to.db"),
     "read-store": Command(f"{READ} {STORE}"),
     "read-commit": Command(f"{READ} --commit"),

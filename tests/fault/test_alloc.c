@@ -114,6 +114,8 @@ static int read_all(krc *handle, const struct job *job, krc_error *error)
         if (rc < 0)
             return rc;
     }
+    if (rc == KRC_E_INCOMPLETE && strcmp(job->topic, "txns-open") == 0)
+        return KRC_OK; /* its transaction is stuck */
     if (rc < 0)
         *error = *krc_last_error(handle);
     return rc;
@@ -269,7 +271,9 @@ static int serve_alone(krc *handle, struct krc_committed_query *asked)
     for (int round = 0; round < 2; round++) {
         KRC_TRY(krc_join(handle, (const char *[]){"^txns-open$"}, 1, NULL));
         while (!krc_ended(handle)) {
-            KRC_TRY(krc_poll(handle, 0, &batch));
+            int rc = krc_poll(handle, 0, &batch);
+            if (rc < 0 && rc != KRC_E_INCOMPLETE) /* its transaction is stuck */
+                return rc;
             krc_done(batch);
         }
         KRC_TRY(krc_commit_async(handle, NULL, NULL, NULL));

@@ -55,7 +55,7 @@ void krc_job_judge_end(struct krc_replay_job *job)
     if (run->state == KRC_RUN_GOES_ON && looks_for_former_topics(job) &&
         doubt_former_topics(job, &error) < 0) {
         krc_error_in(&error, "cannot check whether the cluster denies a topic of the output");
-        krc_run_note_kind(run, KRC_KIND_END_INCOMPLETE, "", error.message);
+        krc_run_fail(run, error.code, &error);
     }
     while (run->state == KRC_RUN_GOES_ON && !krc_judge_end(&job->ending)) {
         int64_t now_ms = krc_loop_now_ms();

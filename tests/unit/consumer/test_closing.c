@@ -347,7 +347,7 @@ END_TEST
 START_TEST(folders_with_unread_events)
 {
     krc *folder = consume_open(fixture, NULL);
-    consume_assign(folder, "txns-open", 0, KRC_EARLIEST, KRC_NO_END);
+    consume_assign(folder, "txns-open", 0, KRC_EARLIEST, 136);
     while (!krc_ended(folder)) {
         krc_batch *batch;
         ck_assert_int_ge(krc_poll(folder, 0, &batch), 0);

@@ -192,6 +192,22 @@ START_TEST(closing_passes_the_aborted_records_after_the_last_commit)
 }
 END_TEST
 
+START_TEST(a_retry_does_not_make_finished_work_look_committed)
+{
+    for (int i = 0; i < 3; i++)
+        LOCKED(put_plain(&p[0], 10));
+    start(MEMBER);
+    krc_done(next_batch(0, 0));
+    OK(krc_commit(handle, &error));
+    krc_done(next_batch(0, 10));
+    krc_retry(next_batch(0, 20));
+    OK(krc_pause(handle, "t", 0));
+    poll_once();
+    close_consumer();
+    ck_assert_int_eq(committed(0), 10);
+}
+END_TEST
+
 START_TEST(a_step_back_after_a_truncation_is_stored_too)
 {
     LOCKED((put_plain(&p[0], 10), p[0].committed = 50));
@@ -258,5 +274,6 @@ int main(void)
     tcase_add_loop_test(tc, a_step_back_after_a_truncation_is_stored_too, 0, WITH_STORE);
     tcase_add_test(tc, a_step_does_not_replace_another_clients_commit);
     tcase_add_loop_test(tc, other_consumers_store_nothing, 0, 5);
+    tcase_add_test(tc, a_retry_does_not_make_finished_work_look_committed);
     return end_tests("consumer/positions", tc);
 }

@@ -124,6 +124,18 @@ def test_a_job_that_dies_of_a_loss_has_stored_the_step_over_it(cluster):
     assert b"LostError" in runs[0].stderr and [run.returncode for run in runs] == [1, 0]
 
 
+@pytest.mark.parametrize("how", ["subscribe", "join"])
+def test_a_program_that_ends_before_the_error_prints_it(cluster, how):
+    lose(cluster)
+    program = (
+        "import krc, logging; logging.getLogger('krc').disabled = True;"
+        f"consumer = krc.Consumer({cluster.properties}); consumer.{how}('t');"
+        "consumer.commit(consumer.poll())"
+    )
+    run = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True)
+    assert run.stderr.count("LostError: t-0: ") == 1
+
+
 def test_a_member_of_a_log_directory_fails_behind_a_stuck_transaction():
     with pytest.raises(IncompleteError, match="transaction"):
         with krc.Consumer({"log.dirs": "tests/data/fixtures/kafka-4.3.1", "group.id": "g"}) as consumer:

@@ -216,6 +216,8 @@ START_TEST(a_retried_partition_leaves_another_clients_commit_alone)
     consume_assign(handle, "u", 0, KRC_EARLIEST, KRC_NO_END);
     expect_success(BY_CATCHING_UP, _i ? 0 : 5);
     OK(krc_commit(handle, &error));
+    /* The first commit starts the renewal of idle offsets, which a commit from outside could race. */
+    UNTIL(!handle->commits.is_renewal_due && !krc_is_committing(handle), idle());
     deny("t", WORLD_READ);
     ck_assert_int_eq(read_within(SOON_MS), KRC_E_REFUSED);
     deny("t", 0);
