@@ -54,8 +54,9 @@ class Missing:
         self._takes_events = takes_events
         self._errors: collections.deque[errors.Error] = collections.deque()
         self.is_in_block = False
-        # The partitions with a loss that have neither caught up nor been followed by a batch.  A program
-        # that commits each batch gets past the loss only if that batch comes before the error.
+        # The partitions with a loss that have neither caught up nor been followed by a batch.
+        # A program that commits each batch gets past the loss only if that batch comes before
+        # the error.
         self.behind: set[tuple[str, int | None]] = set()
         # What is read without an end: partitions, and topics or a group, which have None for them.
         self.endless: set[tuple[str | None, int | None]] = set()

@@ -76,7 +76,8 @@ def test_logs_of_real_brokers(tmp_path):
     expected = []
     for logs in sorted(FIXTURES.glob("kafka-*")):
         status = 3 if (logs / "txns-open-0").exists() else 0  # its transaction is stuck
-        krc("replay", "-d", logs, "--to", tmp_path / logs.name, *PARQUET, "--jobs", 2, status=status)
+        to = tmp_path / logs.name
+        krc("replay", "-d", logs, "--to", to, *PARQUET, "--jobs", 2, status=status)
         expected += by_krc_read("-d", logs, status=status)
     for judge in JUDGES:
         assert_same(expected, judge(parquet_files(tmp_path)))

@@ -9,6 +9,7 @@ from common import LEVELS, check, differ, krc, read
 from tools import DUMP, run_tool
 
 ROTATIONS = ([], ["--rotate", "9KiB"])
+NEVER_STUCK = f"-Xtransaction.stuck.ms={2**62}"  # txns-open has an old open transaction
 ENTRY = re.compile(rb"^(?=Dumping |Log starting offset: |baseOffset: |offset: |\| offset: )", re.M)
 COMPLAINT = re.compile(r"mismatch|isvalid: false|isValid: false|Found record size|"
                        r"Found timestamp|exception|error", re.I)
@@ -186,7 +187,7 @@ class Replay:
     def __init__(self, source, level, rotation, to):
         self.source, self.level, self.to = source, level, to
         self.name = " ".join([os.path.basename(source), level, *rotation])
-        krc("replay", "-q", "-d", source, "--to", to, "--format", "segment",
+        krc("replay", "-q", "-d", source, "--to", to, "--format", "segment", NEVER_STUCK,
             "--isolation-level", level, *rotation)
 
 
@@ -194,7 +195,7 @@ def digests(folder, level):
     """TOPIC PARTITION RECORDS CRC of partitions with records; the offsets at the ends may
     differ."""
     rows = [line.split() for line in
-            krc("read", "-q", "-d", folder, "--digest", "--isolation-level", level)
+            krc("read", "-q", "-d", folder, "--digest", "--isolation-level", level, NEVER_STUCK)
             .decode().splitlines()]
     return [[topic, partition, records, crc] for topic, partition, _, _, records, crc in rows
             if records != "0"]

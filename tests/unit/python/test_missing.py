@@ -137,8 +137,9 @@ def test_a_program_that_ends_before_the_error_prints_it(cluster, how):
 
 
 def test_a_member_of_a_log_directory_fails_behind_a_stuck_transaction():
+    properties = {"log.dirs": "tests/data/fixtures/kafka-4.3.1", "group.id": "g"}
     with pytest.raises(IncompleteError, match="transaction"):
-        with krc.Consumer({"log.dirs": "tests/data/fixtures/kafka-4.3.1", "group.id": "g"}) as consumer:
+        with krc.Consumer(properties) as consumer:
             consumer.join("txns-open")
             list(consumer)
 
