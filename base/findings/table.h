@@ -1,6 +1,6 @@
 /*
  * The kinds of findings: symbol, name, severity, cause and cure.  Scripts test the names, so a name
- * and its severity never change.  krc help and docs/reference/findings.md print this table, and
+ * never changes.  krc help and docs/reference/findings.md print this table, and
  * tests/findings/ provokes each kind of finding.
  */
 #ifndef KRC_BASE_FINDINGS_TABLE_H
@@ -23,10 +23,6 @@
       "krc has converted a store to a newer format. The release that created the store can no " \
       "longer open it.", \
       "Upgrade the other programs that use this store.") \
-    X(NULL_FIELDS, "null-fields", WARNING, \
-      "A key or value could not be decoded, or a field did not fit its column, so it is null. " \
-      "The row still contains the original bytes.", \
-      "Select the rows in which value_error or key_error is set. It says what went wrong.") \
     X(COLUMNS_CHANGED, "columns-changed", WARNING, \
       "The schema of a topic has changed, so its new files and its old files have different " \
       "columns.", \
@@ -34,10 +30,6 @@
     X(FILE_UNCHECKED, "file-unchecked", WARNING, \
       "An earlier release wrote the file, and stored no checksum for it.", \
       "No action is needed. New files get checksums.") \
-    X(LEFT_OUT, "left-out", WARNING, \
-      "Something is left out, such as an internal topic, an earlier history, or the column of a " \
-      "field.", \
-      "If you want it, do what the message says.") \
     X(OFFSETS_PURGED, "offsets-purged", WARNING, \
       "A repartition topic has missing offsets. Kafka Streams deletes the records of such a " \
       "topic as soon as it has processed them.", \
@@ -59,11 +51,6 @@
       "A repair has changed a file of a backup, or plans to change it.", \
       "Add --execute to carry out a plan. Delete _krc/damaged/ once you no longer need it.") \
     \
-    X(LOG_UNPROVEN, "log-unproven", UNPROVEN, \
-      "A broker's checkpoints list records that its directory does not have, and the broker did " \
-      "not stop cleanly. The records may be lost, but an intact copy of a running broker looks " \
-      "the same.", \
-      "Name all disks of the broker with -d, or compare the log with another replica.") \
     X(ARCHIVE_UNPROVEN, "archive-unproven", UNPROVEN, \
       "The archive's list of files is stored elsewhere, or does not include all files of the " \
       "archive. So krc cannot tell whether files are missing. Or an earlier full copy was read, " \
@@ -95,12 +82,6 @@
       "A prune expires files of a topic whose cleanup.policy the archive does not know. If the " \
       "topic is compacted, an old file may contain the only value of a key.", \
       "Name the cluster with -b, so that krc can ask.") \
-    X(WINDOW_UNPROVEN, "window-unproven", UNPROVEN, \
-      "A time range may be missing records: retention has deleted records that may have belonged " \
-      "to it, a backup has not saved all of it, or an open transaction hides some from a " \
-      "comparison.", \
-      "Read the range into a new output from an archive, or " \
-      "after the backup's next run. For regular exports, continue one replay instead.") \
     X(GAP_UNPROVEN, "gap-unproven", UNPROVEN, \
       "Offsets are missing in a topic whose cleanup.policy the broker does not report. They " \
       "count as compacted, but a segment that the broker has lost looks the same.", \
@@ -133,6 +114,27 @@
       "deleted meanwhile, a transaction is stuck, or the broker does not return the last offsets.", \
       "Follow the message, and run the command again. If compaction has removed the last " \
       "offsets, grant DescribeConfigs, or set log.gaps=compacted.") \
+    X(LEFT_OUT, "left-out", INCOMPLETE, \
+      "The source contains records that were asked for, but that the result does not have, such " \
+      "as another history of a recreated topic.", \
+      "Follow the message. It says how to get those records, or how to select only the others.") \
+    X(LOG_UNPROVEN, "log-unproven", INCOMPLETE, \
+      "A broker's checkpoints list records that its directory does not have. The broker has " \
+      "lost them, they are on another disk, or the directory was copied while the broker ran.", \
+      "Name all disks of the broker with -d, or read the log from another replica.") \
+    X(WINDOW_UNPROVEN, "window-unproven", INCOMPLETE, \
+      "A time range is not whole: retention or a prune has deleted records that may have " \
+      "belonged to it, or a backup has not saved all of it.", \
+      "Read the range into a new output from an archive, or after the backup's next run. To " \
+      "accept what remains, start at the beginning. For regular exports, continue one replay.") \
+    X(NULL_FIELDS, "null-fields", INCOMPLETE, \
+      "A key or value could not be decoded, or a field did not fit its column, so it is null. " \
+      "A row of a table still contains the original bytes.", \
+      "Select the rows in which value_error or key_error is set. It says what went wrong.") \
+    X(VALUES_WRONG, "values-wrong", INCOMPLETE, \
+      "The output does not show some records as they are: an outdated schema file has dropped " \
+      "their fields, or a raw value contains the delimiter.", \
+      "Use the current schema or another format, and write those records to a new output.") \
     X(PARTITION_MISSING, "partition-missing", INCOMPLETE, \
       "A log directory or a backup is missing a partition that its own metadata lists.", \
       "Name all disks or archives with -d, or select only the partitions that exist.") \
