@@ -110,8 +110,8 @@ int krc_report_left_out(const struct krc_manifest_history *history, krc_findings
     char text[sizeof error->message];
     for (enum krc_left_out why = 0; why < KRC_LEFT_REASONS; why++)
         if (krc_describe_left_out(history, why, text, sizeof text))
-            KRC_TRY(krc_report(findings, krc_found_in_archive(krc_kind_of_left_out(why)),
-                               KRC_IN_PARTITION(history->topic, history->partition), error, "%s",
-                               text));
+            KRC_TRY(krc_report(
+                findings, why == KRC_LEFT_EXPIRED ? KRC_FOUND_NOTE : KRC_FOUND_ARCHIVE_UNPROVEN,
+                KRC_IN_PARTITION(history->topic, history->partition), error, "%s", text));
     return KRC_OK;
 }

@@ -23,7 +23,7 @@ bool krc_describe_left_out(const struct krc_manifest_history *history, enum krc_
  */
 static inline enum krc_kind krc_kind_of_left_out(enum krc_left_out why)
 {
-    return why == KRC_LEFT_EXPIRED ? KRC_KIND_LEFT_OUT : KRC_KIND_UNPROVEN;
+    return why == KRC_LEFT_EXPIRED ? KRC_KIND_REMARK : KRC_KIND_UNPROVEN;
 }
 
 /* Adds a finding for each reason for which the history leaves files out. */

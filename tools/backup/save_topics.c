@@ -204,9 +204,9 @@ static int add_if_due(struct saving *s, const struct krc_saved_topic *saved)
 /* It is no omission: the group may read other topics, and no right would help. */
 static void name_share_group(const struct saving *s, const char *group)
 {
-    if (is_news(s, KRC_FOUND_LEFT_OUT, group))
+    if (is_news(s, KRC_FOUND_GROUP_OFFSET, group))
         krc_admin_report(
-            s->admin->config, KRC_FOUND_LEFT_OUT, KRC_IN_GROUP(group),
+            s->admin->config, KRC_FOUND_GROUP_OFFSET, KRC_IN_GROUP(group),
             "share group %s is not saved: if it reads these topics, set its start with "
             "kafka-share-groups.sh after a restore",
             group);

@@ -58,7 +58,7 @@ static void extend_deleted_log(struct krc_recorder *r, struct krc_point_log *log
         return;
     }
     krc_admin_report(
-        r->config, KRC_FOUND_LEFT_OUT,
+        r->config, KRC_FOUND_WARNING,
         KRC_IN_OFFSETS(log->topic, log->partition, log->until, report->to),
         "offsets %lld to %lld of %s-%d are saved, but the topic was deleted before a restore point "
         "included them; to get them, restore the topic with --history %d",

@@ -203,7 +203,7 @@ static void warn_of_dropped_topics(const struct krc_recorder *r,
     for (const struct krc_point_log *log = last->logs; log < last->logs + last->log_count; log++)
         if (log->partition == 0 && krc_point_find_log(point, log->topic, 0) == NULL &&
             krc_point_doubt_of(point, log->topic) == NULL)
-            krc_admin_report(r->config, KRC_FOUND_LEFT_OUT, KRC_IN_TOPIC(log->topic),
+            krc_admin_report(r->config, KRC_FOUND_WARNING, KRC_IN_TOPIC(log->topic),
                              "topic %s %s, so the new restore point lacks it; the last point that "
                              "has the topic is %lld",
                              log->topic,

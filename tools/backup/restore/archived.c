@@ -19,7 +19,7 @@ static int report_choice(const struct krc_restore_input *b, const struct krc_man
     const char *path = h->manifest->storage->location;
     const char *label = krc_option_label(b->options, KRC_OPTION_HISTORY);
     if (!h->is_newest)
-        return krc_report(b->findings, KRC_FOUND_LEFT_OUT, KRC_IN_TOPIC(h->topic), error,
+        return krc_report(b->findings, KRC_FOUND_NOTE, KRC_IN_TOPIC(h->topic), error,
                           "topic %s is restored as it was before it was %s; for its current "
                           "records, restore from %s without %s",
                           h->topic, h[1].cause == KRC_HISTORY_RECREATED ? "recreated" : "truncated",
@@ -28,14 +28,14 @@ static int report_choice(const struct krc_restore_input *b, const struct krc_man
     if (krc_is_new_full_copy(h) || (is_chosen && h->cause == KRC_HISTORY_RECREATED))
         return KRC_OK;
     if (h->cause == KRC_HISTORY_RECREATED)
-        return krc_report(b->findings, KRC_FOUND_LEFT_OUT, KRC_IN_TOPIC(h->topic), error,
+        return krc_report(b->findings, KRC_FOUND_WARNING, KRC_IN_TOPIC(h->topic), error,
                           "topic %s was recreated, and only its current records are "
                           "restored; %s %d restores the deleted topic",
                           h->topic, label, (int)h[-1].number);
     if (h->cause == KRC_HISTORY_FIRST)
         return KRC_OK;
     return krc_report(
-        b->findings, KRC_FOUND_LEFT_OUT, KRC_IN_PARTITION(h->topic, h->partition), error,
+        b->findings, KRC_FOUND_WARNING, KRC_IN_PARTITION(h->topic, h->partition), error,
         "%s-%d was truncated, and continued at offset %lld; restoring from the whole archive %s "
         "gives its current log, and %s %d gives the one before the truncation",
         h->topic, (int)h->partition, (long long)h->account.from, path, label, (int)h[-1].number);
@@ -178,10 +178,8 @@ static int add_viewed(struct krc_restore_input *b, const struct krc_archived_par
     if (!b->selects(b->selection, place->topic, place->partition) ||
         (b->keeps_to_point && p->extents.count == 0))
         return KRC_OK;
-    bool is_expected = krc_option_number(b->options, KRC_OPTION_STANDBY);
-    return krc_report(b->findings, is_expected ? KRC_FOUND_NOTE : KRC_FOUND_LEFT_OUT,
-                      KRC_IN_PARTITION(place->topic, place->partition), error,
-                      "%s-%d is left out: it %s", place->topic, (int)place->partition,
+    return krc_report(b->findings, KRC_FOUND_NOTE, KRC_IN_PARTITION(place->topic, place->partition),
+                      error, "%s-%d is left out: it %s", place->topic, (int)place->partition,
                       p->is_of_other_topic ? "belongs to another topic of that name"
                                            : "did not exist at the point");
 }

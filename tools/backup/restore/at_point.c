@@ -208,7 +208,7 @@ static int leave_out_topic(struct krc_restore_input *b, struct krc_input_part *p
     part->place = NULL;
     return !has_files || b->is_interim || krc_gone_topic_named(&b->gone, part->topic) != NULL
                ? KRC_OK
-               : POINT_FINDING(LEFT_OUT, KRC_IN_TOPIC(part->topic),
+               : POINT_FINDING(WARNING, KRC_IN_TOPIC(part->topic),
                                "topic %s is left out: it %s point %lld", part->topic, why,
                                (long long)b->point.id);
 }
@@ -545,7 +545,7 @@ int krc_input_check_point(struct krc_restore_input *b, krc_error *error)
             return refuse_other_history(b, part, log->history, error);
         if (log->start >= 0 && log->start < part->expired_until &&
             part->expired_until <= log->until)
-            KRC_TRY(POINT_FINDING(LEFT_OUT, KRC_IN_TOPIC(part->topic),
+            KRC_TRY(POINT_FINDING(WARNING, KRC_IN_TOPIC(part->topic),
                                   "topic %s is restored without its oldest records: it had them at "
                                   "point %lld, but they have expired in the backup",
                                   part->topic, (long long)b->point.id));

@@ -135,7 +135,7 @@ static void report_event(void *arg, const struct krc_event *event,
     if (is_loss_before_point(c, event)) {
         if (!krc_has_repartition_name(c->part->topic))
             (void)!krc_report(
-                c->backup->findings, KRC_FOUND_LEFT_OUT, KRC_IN_TOPIC(c->part->topic), &c->failure,
+                c->backup->findings, KRC_FOUND_NOTE, KRC_IN_TOPIC(c->part->topic), &c->failure,
                 "the backup lacks old records of topic %s, which the cluster no longer "
                 "had at point %lld either",
                 c->part->topic, (long long)c->backup->point.id);
@@ -228,7 +228,7 @@ static int report_undecided(struct krc_input_cursor *c, krc_error *error)
     if (undecided <= 0)
         return KRC_OK;
     return krc_report(c->backup->findings,
-                      c->part->was_truncated ? KRC_FOUND_OFFSETS_LOST : KRC_FOUND_LEFT_OUT,
+                      c->part->was_truncated ? KRC_FOUND_OFFSETS_LOST : KRC_FOUND_WARNING,
                       KRC_IN_PARTITION(c->part->topic, c->part->partition), error,
                       "%s-%d: the last %lld offsets are left out, because a transaction that "
                       "begins at the first of them has not ended",

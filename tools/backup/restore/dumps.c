@@ -14,12 +14,12 @@ static int remark_on_members(struct krc_findings *findings, struct krc_dump_rema
         const char *name = (const char *)line->ignored.data + at;
         size_t before = findings->count;
         KRC_TRY(krc_report(
-            findings, KRC_FOUND_LEFT_OUT, KRC_NOWHERE, error,
+            findings, KRC_FOUND_WARNING, KRC_NOWHERE, error,
             "member \"%.100s\" of the JSON lines is unknown or repeated, and is not restored",
             name));
         said->members += findings->count - before;
         if (said->members == NAMED_MEMBERS_MAX)
-            KRC_TRY(krc_report(findings, KRC_FOUND_LEFT_OUT, KRC_NOWHERE, error,
+            KRC_TRY(krc_report(findings, KRC_FOUND_WARNING, KRC_NOWHERE, error,
                                "further such members are not listed"));
         at += strlen(name) + 1;
     }

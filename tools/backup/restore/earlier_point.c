@@ -34,7 +34,7 @@ int krc_input_report_gone_topics(struct krc_restore_input *b, krc_error *error)
                      (t->fate == KRC_TOPIC_WAS_DELETED ||
                       !krc_option_number(b->options, KRC_OPTION_STANDBY));
         KRC_TRY(krc_report(
-            b->findings, warns ? KRC_FOUND_LEFT_OUT : KRC_FOUND_NOTE, KRC_IN_TOPIC(t->name), error,
+            b->findings, warns ? KRC_FOUND_WARNING : KRC_FOUND_NOTE, KRC_IN_TOPIC(t->name), error,
             "topic %s %s before point %lld; %s %lld restores it as it was before", t->name,
             t->fate == KRC_TOPIC_WAS_TRUNCATED   ? "was truncated"
             : t->fate == KRC_TOPIC_WAS_RECREATED ? "was recreated"

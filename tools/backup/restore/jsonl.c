@@ -296,7 +296,7 @@ static int add_tree(struct inputs *all, struct input tree, krc_error *error)
             rc = add_file(all, (struct input){path, .is_base64 = tree.is_base64}, error);
         else if (krc_may_be_dump(entry->name))
             rc = krc_report(
-                all->backup->findings, KRC_FOUND_LEFT_OUT, KRC_IN_TOPIC("", .file = path), error,
+                all->backup->findings, KRC_FOUND_WARNING, KRC_IN_TOPIC("", .file = path), error,
                 "%s is left out: name the file explicitly, or rename it to *.jsonl", path);
     }
     krc_listing_free(&listing);

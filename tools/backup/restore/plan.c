@@ -55,7 +55,7 @@ static int name_unselected_topic(krc_restore *r, const char *topic)
         krc_topic_filter_matches(&r->excluded, topic, false))
         return KRC_OK;
     return KRC_REPORT(
-        r, LEFT_OUT, KRC_IN_TOPIC(topic),
+        r, WARNING, KRC_IN_TOPIC(topic),
         "topic %s is left out, as its name begins with __: select it by name to restore it", topic);
 }
 
@@ -115,7 +115,7 @@ static int add_topic(krc_restore *r, const struct krc_input_part *parts, size_t 
     bool is_reported = krc_input_lacking_partition(&r->backup, parts, count, &t->saved) >= 0;
     return count >= (size_t)t->partition_count || is_reported
                ? KRC_OK
-               : KRC_REPORT(r, LEFT_OUT, KRC_IN_TOPIC(t->name),
+               : KRC_REPORT(r, WARNING, KRC_IN_TOPIC(t->name),
                             "the backup has only %zu of the %d partitions of topic %s", count,
                             (int)t->partition_count, t->name);
 }

@@ -163,7 +163,7 @@ static int report_other_end(struct krc_findings *findings, const struct disk_rep
     KRC_TRY(is_continued);
     if (!is_continued)
         return krc_report(
-            findings, seen > common ? KRC_FOUND_HISTORY_CHANGED : KRC_FOUND_LEFT_OUT,
+            findings, seen > common ? KRC_FOUND_HISTORY_CHANGED : KRC_FOUND_NOTE,
             KRC_IN_OFFSETS(p->topic, p->partition, common, other->end), error,
             "offsets %lld to %lld of %s are left out%s: a later leader has replaced them in %s",
             (long long)common, (long long)other->end - 1, other->place->folder,
@@ -194,7 +194,7 @@ static int report_other_start(struct krc_findings *findings, const struct disk_r
     return from >= to
                ? KRC_OK
                : krc_report(
-                     findings, KRC_FOUND_LEFT_OUT,
+                     findings, KRC_FOUND_NOTE,
                      KRC_IN_OFFSETS(best->place->topic, best->place->partition, from, to), error,
                      "offsets %lld to %lld of %s are left out: they were deleted in %s",
                      (long long)from, (long long)to - 1, other->place->folder, best->place->folder);

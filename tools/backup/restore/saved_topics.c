@@ -147,10 +147,9 @@ static int check_saved_name(struct krc_restore_input *b, const char *name, krc_e
     bool is_younger = b->keeps_to_point && krc_point_knows_what_it_lacks(&b->point) &&
                       krc_point_find_log(&b->point, topic, 0) == NULL;
     return krc_report(
-        b->findings,
-        is_younger ? krc_note_if_interim(b, KRC_FOUND_LEFT_OUT) : KRC_FOUND_PARTITION_MISSING,
-        KRC_IN_TOPIC(topic), error,
-        "topic %s is not restored: the backup has its settings, but none of its partitions", topic);
+        b->findings, is_younger ? KRC_FOUND_NOTE : KRC_FOUND_PARTITION_MISSING, KRC_IN_TOPIC(topic),
+        error, "topic %s is not restored: the backup has its settings, but none of its partitions",
+        topic);
 }
 
 static int check_listed_names(struct krc_restore_input *b, const struct krc_listing *l,

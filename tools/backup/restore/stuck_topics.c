@@ -33,7 +33,7 @@ static int name_stuck_topic(krc_restore *r, const struct krc_restore_topic *t,
 {
     bool is_final = !r->backup.is_interim;
     bool needs_deletion = why->kind == KRC_FOUND_RECORDS_DIFFER;
-    return krc_report(&r->findings, is_final ? KRC_FOUND_NOT_CONSISTENT : KRC_FOUND_LEFT_OUT,
+    return krc_report(&r->findings, is_final ? KRC_FOUND_NOT_CONSISTENT : KRC_FOUND_WARNING,
                       KRC_IN_TOPIC(t->name), r->error,
                       "topic %s cannot follow the backup, and is left as it is, with its groups' "
                       "offsets: %s%s",

@@ -137,7 +137,7 @@ static int report_recorded_loss(const struct point_proving *p, const struct krc_
         return POINTS_FINDING(p, KRC_FOUND_OFFSETS_PURGED, KRC_IN_TOPIC(d->topic),
                               "topic %s lacks records that were purged before they were saved",
                               d->topic);
-    return POINTS_FINDING(p, is_needed ? KRC_FOUND_OFFSETS_LOST : KRC_FOUND_LEFT_OUT,
+    return POINTS_FINDING(p, is_needed ? KRC_FOUND_OFFSETS_LOST : KRC_FOUND_NOTE,
                           KRC_IN_OFFSETS(d->topic, d->partition, d->offsets.from, d->offsets.to),
                           "%s-%d: %s%s", d->topic, (int)d->partition, d->detail,
                           is_needed ? "" : "; no consistent restore point needs them");
