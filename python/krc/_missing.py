@@ -1,6 +1,7 @@
 """The errors about missing records that a consumer has not raised yet."""
 
 import collections
+import weakref
 
 from . import errors
 from ._types import Event, EventType, Kind
@@ -46,6 +47,18 @@ def is_failure(raised: BaseException | None) -> bool:
     return raised is not None and not isinstance(raised, GeneratorExit)
 
 
+def raise_combined(found: collections.deque[errors.Error], raised: BaseException | None) -> None:
+    """`raised` is an exception that is on its way.  It gets a note, and is never replaced."""
+    if not found:
+        return
+    error = combined([*found])
+    found.clear()
+    if not is_failure(raised):
+        raise error
+    if add_note := getattr(raised, "add_note", None):  # since Python 3.11
+        add_note(f"krc: {error}")
+
+
 class Missing:
     """A poll raises these errors one by one.  But in a `with` block, a run with an end reads on, so
     that the program's last commit gets past them, and the end of the block raises them."""
@@ -53,6 +66,7 @@ class Missing:
     def __init__(self, takes_events: bool) -> None:
         self._takes_events = takes_events
         self._errors: collections.deque[errors.Error] = collections.deque()
+        self._has_finalizer = False
         self.is_in_block = False
         # The partitions with a loss that have neither caught up nor been followed by a batch.
         # A program that commits each batch gets past the loss only if that batch comes before
@@ -61,9 +75,13 @@ class Missing:
         # What is read without an end: partitions, and topics or a group, which have None for them.
         self.endless: set[tuple[str | None, int | None]] = set()
 
-    def __del__(self) -> None:
-        """Python prints this exception, whatever the program has done to its logging."""
-        self.raise_all(None)
+    def _add(self, error: errors.Error) -> None:
+        """If the consumer is freed first, Python prints the error, whatever the program has done
+        to its logging."""
+        self._errors.append(error)
+        if not self._has_finalizer:
+            self._has_finalizer = True
+            weakref.finalize(self, raise_combined, self._errors, None)
 
     def __len__(self) -> int:
         return len(self._errors)
@@ -75,7 +93,7 @@ class Missing:
 
     def note(self, event: Event) -> None:
         if event.type in LOSSES and not self._takes_events:
-            self._errors.append(error_of(event))
+            self._add(error_of(event))
             if event.type is not EventType.RECREATED:
                 self.behind.add((event.topic, event.partition))
         elif event.type is EventType.CAUGHT_UP:
@@ -84,26 +102,18 @@ class Missing:
     def note_left_out(self, event: Event) -> None:
         error = errors.IncompleteError(event.message)
         error.topic, error.partition, error.kind = event.topic, event.partition, Kind.END_INCOMPLETE
-        self._errors.append(error)
+        self._add(error)
 
     def defers(self, failure: errors.Error) -> bool:
         if is_deferred := self.is_in_block and is_incomplete_end(failure):
-            self._errors.append(failure)
+            self._add(failure)
         return is_deferred
 
     def take(self) -> errors.Error:
         return self._errors.popleft()
 
     def raise_all(self, raised: BaseException | None) -> None:
-        """`raised` is an exception that is on its way.  It gets a note, and is never replaced."""
-        if not self._errors:
-            return
-        error = combined([*self._errors])
-        self._errors.clear()
-        if not is_failure(raised):
-            raise error
-        if add_note := getattr(raised, "add_note", None):  # since Python 3.11
-            add_note(f"krc: {error}")
+        raise_combined(self._errors, raised)
 
     def end_block(self, exception: tuple[object, ...]) -> None:
         """Takes the arguments of __exit__."""
