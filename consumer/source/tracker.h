@@ -48,7 +48,7 @@ struct krc_tracker {
     /* The partition was created after reading began, so without a committed offset it starts at the
      * log start offset. */
     bool is_new;
-    /* An offset store proves that, so it starts at offset 0, and records that are gone are lost. */
+    /* A store proves that, so it starts at offset 0, and records that are gone are lost. */
     bool is_added;
     bool has_no_commit; /* the group had no committed offset, and nothing was committed since */
     /*

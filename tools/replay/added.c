@@ -38,10 +38,19 @@ static bool needs_count(const struct krc_replay_run *run, const struct krc_repla
     return has_moving_start(run, p) || (p->start < 0 && !krc_policy_of(run->config)->keeps_anchors);
 }
 
+static int add_first_count(struct krc_replay_run *run, const char *topic,
+                           struct krc_first_count count, krc_error *error)
+{
+    struct krc_first_counts *all = &run->first_counts;
+    KRC_TRY(KRC_GROW(all->list, all->count, error));
+    KRC_TRY(krc_partition_map_add(&all->indexes, topic, 0, all->count, error));
+    all->list[all->count++] = count;
+    return KRC_OK;
+}
+
 static int count_listed(struct krc_replay_run *run, const struct krc_replay_partition *p,
                         krc_error *error)
 {
-    struct krc_first_counts *all = &run->first_counts;
     struct krc_first_count *c = first_count_of(run, p->topic);
     const struct krc_topic *topic =
         krc_topic_with_partition(&run->client->cluster.metadata, p->topic, p->partition);
@@ -49,10 +58,23 @@ static int count_listed(struct krc_replay_run *run, const struct krc_replay_part
         c->listed++;
         c->is_moving |= has_moving_start(run, p);
     } else if (topic != NULL) {
-        KRC_TRY(KRC_GROW(all->list, all->count, error));
-        KRC_TRY(krc_partition_map_add(&all->indexes, p->topic, 0, all->count, error));
-        all->list[all->count++] = (struct krc_first_count){topic->partition_count, .listed = 1,
-                                                           .is_moving = has_moving_start(run, p)};
+        const struct krc_first_count count = {topic->partition_count, .listed = 1,
+                                              .is_moving = has_moving_start(run, p)};
+        return add_first_count(run, p->topic, count, error);
+    }
+    return KRC_OK;
+}
+
+/* A member lists no partitions, because its group chooses them. */
+static int count_joined(struct krc_replay_run *run, krc_error *error)
+{
+    const struct krc_metadata *metadata = &run->client->cluster.metadata;
+    for (size_t i = 0; i < metadata->count; i++) {
+        const struct krc_topic *topic = metadata->list[i];
+        if (topic->partition_count > 0)
+            KRC_TRY(add_first_count(run, topic->name,
+                                    (struct krc_first_count){.present = topic->partition_count},
+                                    error));
     }
     return KRC_OK;
 }
@@ -86,6 +108,8 @@ int krc_run_count_first_partitions(struct krc_replay_run *run, krc_error *error)
     for (size_t i = 0; run->client != NULL && i < run->options->partition_count; i++)
         if (needs_count(run, &run->options->partitions[i]))
             KRC_TRY(count_listed(run, &run->options->partitions[i], error));
+    if (run->options->join && !krc_policy_of(run->config)->keeps_anchors)
+        KRC_TRY(count_joined(run, error));
     if (all->count == 0)
         return KRC_OK;
     KRC_TRY(krc_store_each(run->output.db, krc_store_group(run->config), count_stored, run, error));
@@ -108,6 +132,15 @@ int64_t krc_run_start_of(const struct krc_replay_run *run, const struct krc_repl
 {
     bool is_added = krc_run_is_added(run, p->topic, p->partition);
     return is_added && has_moving_start(run, p) ? KRC_EARLIEST : p->start;
+}
+
+int krc_writer_assign(struct krc_partition_writer *w, const struct krc_start *stored,
+                      krc_error *error)
+{
+    w->tracker.is_added = !stored->found && (w->start == KRC_EARLIEST || w->start == KRC_STORED) &&
+                          krc_run_is_added(w->run, w->place.topic, w->place.partition);
+    int64_t start = w->tracker.is_added ? 0 : w->start;
+    return krc_tracker_assign(&w->tracker, stored->found ? KRC_STORED : start, stored, error);
 }
 
 bool krc_run_lacks_first_count(const struct krc_replay_run *run, const char *topic)

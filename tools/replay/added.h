@@ -8,7 +8,7 @@
 #ifndef KRC_REPLAY_ADDED_H
 #define KRC_REPLAY_ADDED_H
 
-#include "replay/run.h"
+#include "replay/partition.h"
 
 /* Fills run->first_counts.  Call it once, when the store has the offsets of all listed partitions. */
 int krc_run_count_first_partitions(struct krc_replay_run *run, krc_error *error) KRC_MUST_USE;
@@ -19,6 +19,10 @@ bool krc_run_is_added(const struct krc_replay_run *run, const char *topic, int32
 /* Returns where the partition starts if the output does not have it yet. */
 int64_t krc_run_start_of(const struct krc_replay_run *run,
                          const struct krc_replay_partition *partition);
+
+/* Starts to read the partition.  An added one starts at offset 0, so its deleted records are a loss. */
+int krc_writer_assign(struct krc_partition_writer *writer, const struct krc_start *stored,
+                      krc_error *error) KRC_MUST_USE;
 
 /* Whether the output began without a count, so that any partition that it lacks may have been added. */
 bool krc_run_lacks_first_count(const struct krc_replay_run *run, const char *topic);

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/vec.h"
 #include "consumer/source/store_trace.h"
+#include "replay/added.h"
 #include "replay/anchor_check.h"
 #include "replay/move.h"
 #include "replay/policy.h"
@@ -543,8 +544,7 @@ int krc_writer_begin(struct krc_partition_writer *writer, struct krc_source *sou
     pthread_mutex_lock(&run->mutex);
     run->progress.total_offsets += grown(writer);
     pthread_mutex_unlock(&run->mutex);
-    return krc_tracker_assign(&writer->tracker, start.found ? KRC_STORED : writer->start, &start,
-                              error);
+    return krc_writer_assign(writer, &start, error);
 }
 
 /* A failure of one partition's log does not end the others. But a member leaves the group then,

@@ -90,28 +90,6 @@ static void warn_if_added(const struct krc_partition_writer *w, int64_t log_star
     krc_run_report(w->run, &note);
 }
 
-static bool begins_added_partition(const struct krc_partition_writer *w)
-{
-    return w->rewrite == NULL && !w->tracker.stored.found &&
-           (w->start == KRC_EARLIEST || w->start == KRC_STORED) &&
-           krc_run_is_added(w->run, w->place.topic, w->place.partition);
-}
-
-static void warn_if_trimmed(const struct krc_partition_writer *w, int64_t log_start)
-{
-    if (log_start <= 0 || !begins_added_partition(w))
-        return;
-    struct krc_event note = krc_note_event(KRC_KIND_NOT_AS_ASKED, w->place.topic, "");
-    snprintf(note.message, sizeof note.message,
-             "this partition was added after the first run, and Kafka has already deleted its "
-             "offsets 0 to %lld, so the output lacks them",
-             (long long)log_start - 1);
-    note.partition = w->place.partition;
-    note.from = 0;
-    note.to = log_start;
-    krc_run_report(w->run, &note);
-}
-
 /* ---- The group ------------------------------------------------------------------------------- */
 
 static bool may_ignore_group(const struct krc_partition_writer *w)
@@ -156,7 +134,7 @@ static void ask_about_start(const struct krc_partition_writer *w, struct start_q
     q->log_start = q->committed = (struct krc_partition_query){
         KRC_QUERY_OFFSET, w->policy.topic, w->place.partition, .timestamp = KRC_TIMESTAMP_EARLIEST};
     q->committed.type = KRC_QUERY_COMMITTED;
-    if (may_ignore_start(w) || may_ignore_group(w) || may_be_added(w) || begins_added_partition(w))
+    if (may_ignore_start(w) || may_ignore_group(w) || may_be_added(w))
         krc_query_ask(queries, &q->log_start);
     if (may_ignore_group(w) || (config->group_commit && *config->group_id != '\0'))
         krc_query_ask(queries, &q->committed);
@@ -178,7 +156,7 @@ static bool needs_start_queries(const struct krc_replay_job *job)
 {
     for (size_t i = 0; i < job->count; i++)
         if (may_ignore_start(job->writers[i]) || may_be_added(job->writers[i]) ||
-            begins_added_partition(job->writers[i]) || *job->run->config->group_id != '\0')
+            *job->run->config->group_id != '\0')
             return true;
     return false;
 }
@@ -205,7 +183,6 @@ int krc_explain_starts_in_cluster(struct krc_replay_job *job, krc_error *error)
         else if (log_start >= 0 && may_ignore_group(w))
             explain_ignored_group(w, log_start);
         warn_if_added(w, log_start);
-        warn_if_trimmed(w, log_start);
     }
     free(queries);
     return KRC_OK;
