@@ -159,6 +159,7 @@ void krc_doubt_unlisted(struct krc_ending *end, struct krc_topic *topic, const c
     struct krc_metadata *metadata = &end->cluster->metadata;
     struct krc_end_doubt doubt = {.subject = DOUBT_UNLISTED, .topic = topic, .partition = -1};
     snprintf(doubt.text, sizeof doubt.text, "%s", text);
+    topic->is_probed = true;
     end->asks_by_name |= metadata->all_wanted;
     metadata->all_wanted = false;
     krc_metadata_want(metadata);
@@ -218,7 +219,7 @@ static enum doubt_verdict judge_unlisted(const struct krc_ending *end,
     bool is_unanswered = krc_topic_is_pending(d->topic) || d->topic->is_omitted;
     if (is_unanswered && end->waited_ms <= end->config->api_timeout_ms)
         return VERDICT_OPEN;
-    d->topic->is_wanted = false;
+    d->topic->is_wanted = d->topic->is_probed = false;
     return krc_topic_is_refused(d->topic) ? VERDICT_LEFT_OUT : VERDICT_HARMLESS;
 }
 

@@ -350,6 +350,11 @@ static void count(void)
     printf("%d %lld", responses, (long long)fetched_bytes);
 }
 
+static void count_creations(void)
+{
+    printf("%d", world.creations);
+}
+
 static void dump(void)
 {
     for (const struct world_topic *t = world.topics; t < world.topics + world.topic_count; t++) {
@@ -395,6 +400,7 @@ static void obey(char *line)
                  {"ongoing", list_ongoing},
                  {"trap", set_trap},
                  {"count", count},
+                 {"creations", count_creations},
                  {"dump", dump},
                  {"deny-cluster", deny_cluster},
                  {"deny-offsets", deny_offsets},

@@ -16,6 +16,7 @@ The lines of cluster.c, in which PLACE is a topic and a partition:
     topic-ids 0|1 (in the protocol)    topic-id TOPIC NUMBER (0: none)
     deny Read|DescribeConfigs|Describe TOPIC    grant (that, and the right on the cluster)
     trap PROCESS SIGNAL RESPONSES    count (responses, and fetched bytes)    dump
+    creations (how often a request has allowed the creation of a missing topic)
 """
 
 import copy

@@ -120,6 +120,7 @@ static void answer_metadata(const struct broker_request *r, struct krc_metadata_
     response->topics = take((size_t)count, sizeof *response->topics);
     for (int32_t i = 0; i < count; i++) {
         struct krc_bytes name = all ? build_text(world.topics[i].name) : request->topics[i].name;
+        world.creations += !all && request->allow_auto_topic_creation && world_find(name) == NULL;
         if (!all || !world_denies(name, WORLD_DESCRIBE))
             response->topics[response->topic_count++] = describe_topic(name, r->frame.version);
     }

@@ -127,6 +127,7 @@ extern struct world {
     const char *cluster_id;
     bool stops_at_fences; /* as in Redpanda, the last stable offset is that of the hidden batch */
     bool is_blind;        /* fetches are not checked, and may have more partitions than exist */
+    int creations;        /* how often a request would have created a topic */
     bool denies_cluster;  /* the client has no right on the cluster */
     bool denies_probes;   /* nor to describe groups other than its own */
     struct world_denial denial;

@@ -383,6 +383,8 @@ static int fill_names(struct krc_metadata *metadata, struct krc_metadata_request
         topic->was_asked = topic->is_wanted;
         if (topic->is_wanted)
             request->topics[request->topic_count++].name = krc_bytes_of(topic->name);
+        if (topic->is_probed) /* the permission to create covers all topics of a request */
+            request->allow_auto_topic_creation = false;
     }
     return KRC_OK;
 }

@@ -166,6 +166,8 @@ struct krc_topic *krc_topic_want(struct krc_metadata *metadata, const char *name
         topic->is_wanted = true;
         krc_metadata_want(metadata);
     }
+    if (topic != NULL)
+        topic->is_probed = false;
     return topic;
 }
 

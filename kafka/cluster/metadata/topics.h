@@ -59,6 +59,7 @@ struct krc_topic {
     bool has_gap_warning;       /* a gap of unknown cause was reported */
     bool has_gap_warning_ahead; /* the same, for readers that only look ahead */
     bool is_wanted;             /* the topic is to be requested by name */
+    bool is_probed;             /* it is only requested to see whether it exists */
     bool was_asked;             /* the newest Metadata request has named the topic */
     bool is_answered;           /* the response that is being handled includes the topic */
     bool is_omitted;            /* missing from the last response, which listed all topics */
