@@ -100,12 +100,13 @@ int krc_abort_transaction(krc *krc, const char *topic, int32_t partition,
 /* Orders transactions by their first offsets, for qsort. */
 int krc_transaction_by_offset(const void *left, const void *right);
 
-/* Returns whether a transaction may be younger than the broker's default of transaction.max.timeout.ms. */
+enum { KRC_TRANSACTION_MAX_MS = 900000 }; /* the broker's default of transaction.max.timeout.ms */
+
+/* Returns whether a transaction may be younger than that. */
 static inline bool krc_has_recent_records(const struct krc_transaction *t)
 {
-    enum { TRANSACTION_MAX_MS = 900000 };
     int64_t newest_ms = t->first_time_ms > t->last_time_ms ? t->first_time_ms : t->last_time_ms;
-    return newest_ms < 0 || krc_now_ms() - newest_ms <= TRANSACTION_MAX_MS;
+    return newest_ms < 0 || krc_now_ms() - newest_ms <= KRC_TRANSACTION_MAX_MS;
 }
 
 #endif

@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "base/vec.h"
 #include "consumer/private.h"
+#include "consumer/source/stuck.h"
 #include "scan/scan.h"
 #include "protocol/apis.h"
 
@@ -394,16 +395,40 @@ static size_t mark_unlisted(struct listing *a, enum krc_transaction_state state)
     return count;
 }
 
-/* A cluster hides the transactional ids that krc may not describe, and does not say so. */
-static void allow_for_hidden_ids(struct listing *a)
+/* Finds the first recent record or marker.  A backfill's records are old, but its markers are not. */
+static int find_recent_offset(struct listing *a, const struct krc_open_transactions *p,
+                              int64_t *offset)
 {
-    for (size_t i = 0; i < a->count; i++)
-        for (size_t n = 0; n < a->partitions[i].count; n++) {
-            struct krc_transaction *t = &a->partitions[i].list[n];
-            if (t->state == KRC_TRANSACTION_HANGING && krc_has_recent_records(t) &&
+    struct krc_client *client = a->handle->client;
+    struct krc_partition_query query = {
+        KRC_QUERY_OFFSET,
+        krc_topic_with_partition(&client->cluster.metadata, p->topic, p->partition), p->partition,
+        .timestamp = krc_now_ms() - KRC_TRANSACTION_MAX_MS};
+    *offset = INT64_MAX;
+    if (query.topic == NULL || !has_hanging(p))
+        return KRC_OK;
+    KRC_TRY(krc_client_ask(client, &query, 1, a->error));
+    if (query.rc >= 0 && query.offset >= 0 &&
+        !krc_timestamp_is_future(query.found_timestamp, krc_now_ms()))
+        *offset = query.offset;
+    return KRC_OK;
+}
+
+/* A cluster hides the transactional ids that krc may not describe, and does not say so. */
+static int allow_for_hidden_ids(struct listing *a)
+{
+    for (const struct krc_open_transactions *p = a->partitions; p < a->partitions + a->count; p++) {
+        int64_t recent;
+        KRC_TRY(find_recent_offset(a, p, &recent));
+        for (size_t i = 0; i < p->count; i++) {
+            struct krc_transaction *t = &p->list[i];
+            if (t->state == KRC_TRANSACTION_HANGING &&
+                (krc_has_recent_records(t) || recent < t->first_offset) &&
                 krc_transactional_id(a->ids, t->producer_id) == NULL)
                 t->state = KRC_TRANSACTION_OPEN;
         }
+    }
+    return KRC_OK;
 }
 
 /* A coordinator that is offline lists nothing, but will end its transactions when it is back. */
@@ -534,7 +559,7 @@ int krc_list_open_transactions(krc *handle, struct krc_open_transactions *partit
     KRC_TRY(describe_ids(&a));
     read_times(&a);
     KRC_TRY(describe_producers(&a));
-    allow_for_hidden_ids(&a);
+    KRC_TRY(allow_for_hidden_ids(&a));
     KRC_TRY(allow_for_offline_coordinator(&a));
     return request_offsets(&a);
 }

@@ -119,6 +119,34 @@ START_TEST(a_recent_one_may_be_alive)
 }
 END_TEST
 
+/* The search for a recent time is the only one that finds nothing. */
+static void answer_with_recent_marker(enum krc_api_name api, void *response)
+{
+    answer(api, response);
+    if (api != KRC_API_LIST_OFFSETS)
+        return;
+    struct krc_list_offsets_partition *p =
+        ((struct krc_list_offsets_response *)response)->topics[0].partitions;
+    if (p->offset < 0) {
+        p->offset = 9;
+        p->timestamp = (int64_t)time(NULL) * 1000;
+    }
+}
+
+START_TEST(a_backfill_after_a_recent_commit_is_open)
+{
+    krc_transaction_list *list;
+    begin_hanging(1000, 0);
+    serve_lock();
+    world.edit = answer_with_recent_marker;
+    serve_unlock();
+    OK(krc_admin_list_transactions(admin, NULL, &list, &error));
+    ck_assert_str_eq(krc_transaction_state_name(krc_transaction_at(list, 0)->state), "open");
+    krc_transaction_list_free(list);
+    FAILS(abort_it(), KRC_E_BUSY, "open");
+}
+END_TEST
+
 START_TEST(its_id_may_be_hidden)
 {
     begin_hanging(1000, KRC_KAFKA_CLUSTER_AUTHORIZATION_FAILED);
@@ -186,6 +214,7 @@ int main(void)
     const TTest *const tests[] = {a_hanging_one_is_listed_and_aborted,
                                   a_loop_over_a_partition_does_not_list_it_for_each,
                                   a_recent_one_may_be_alive,
+                                  a_backfill_after_a_recent_commit_is_open,
                                   its_id_may_be_hidden,
                                   it_counts_as_open_while_a_coordinator_is_offline,
                                   a_log_directory_also_has_ended_ones};
