@@ -44,7 +44,11 @@ finds 3 .verdict,.missing,.beforeStart "begins later 0 $(count --until 100)" \
 finds 3 .verdict,.earlier "begins earlier $(count --until 100)" -d "$dir/late" -p 0 --to-log-dir "$LOGS"
 
 # Both readers stop at an open transaction by themselves.
-finds 0 .verdict,.undecided 'equal 63' -d "$LOGS" -t txns-open --to-log-dir "$LOGS"
+finds 3 .verdict,.undecided 'uncertain 63' -d "$LOGS" -t txns-open --to-log-dir "$LOGS"
+same 'a stuck transaction is named' 1 "$(grep -c 'txns-open-0: reading has stopped' "$dir/err")"
+echo transaction.stuck.ms=999999999999999 >"$dir/patient"
+finds 0 .verdict,.undecided 'equal 63' -d "$LOGS" -t txns-open --to-log-dir "$LOGS" \
+    -F "$dir/patient" --to-command-config "$dir/patient"
 
 # An archive that lacks a file is not even equal to itself.
 archive holed --rotate 4096
@@ -62,7 +66,7 @@ finds 1 .verdict 'failed equal' -d "$LOGS" -t txns --to-log-dir "$dir/corrupt"
 finds 3 '.doubt!=null' 'true false' -d "$dir/corrupt" -t txns --to-log-dir "$LOGS" -X skip.corrupt.batches=true
 
 # ---- a warning names its partition
-run 0 compare -d "$dir/short" -t txns --to-log-dir "$dir/short"
+run 3 compare -d "$dir/short" -t txns --to-log-dir "$dir/short"
 same 'a log that ends early' 1 "$(grep -c -m 1 '^krc: txns-0: the log ends at offset 122' "$dir/err")"
 
 # ---- --allow-cleanup; the cleaner's checkpoint shows that the topic is compacted

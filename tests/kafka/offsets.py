@@ -279,7 +279,7 @@ def check_partly(folder, bootstrap):
         1).expect_word("the cluster has no partition nowhere-0")
     run("offsets", "list", "-b", bootstrap, "-g", "never").expect(1)
     run("compare", "-b", bootstrap, "--to-bootstrap-server", bootstrap, "-t", "plain").expect(
-        0).expect_word("topic plain is compared with itself")
+        1).expect_word("topic plain would be compared with itself")
 
 
 SPOTS = {"earliest": "earliest", "latest": "latest", "max-timestamp": "maxTimestamp",

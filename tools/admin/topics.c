@@ -143,9 +143,21 @@ int krc_expand_selection(const krc *source, const krc_committed_list *selection,
     return KRC_OK;
 }
 
+static bool has_broker(const struct krc_nodes *nodes, const struct krc_node *broker)
+{
+    for (size_t i = 0; i < nodes->count; i++)
+        if (nodes->list[i]->id == broker->id && nodes->list[i]->port == broker->port &&
+            strcmp(nodes->list[i]->host, broker->host) == 0)
+            return true;
+    return false;
+}
+
 bool krc_is_one_cluster(krc *source, krc *target)
 {
     const struct krc_cluster_here from = krc_handle_here(source), to = krc_handle_here(target);
-    return from.client != NULL && to.client != NULL && krc_cluster_id_here(&from)[0] != '\0' &&
-           strcmp(krc_cluster_id_here(&from), krc_cluster_id_here(&to)) == 0;
+    if (from.client == NULL || to.client == NULL ||
+        strcmp(krc_cluster_id_here(&from), krc_cluster_id_here(&to)) != 0)
+        return false;
+    const struct krc_nodes *brokers = &from.client->cluster.nodes;
+    return brokers->count > 0 && has_broker(&to.client->cluster.nodes, brokers->list[0]);
 }

@@ -54,7 +54,8 @@ int krc_advise_read(int rc, krc_error *error) KRC_MUST_USE;
 int krc_expand_selection(const krc *source, const krc_committed_list *selection, const char *group,
                          krc_committed_list *to, krc_error *error) KRC_MUST_USE;
 
-/* Returns whether both consumers read from brokers that have the same cluster id. */
+/* Returns whether both consumers read from the same brokers.  The cluster id alone does not prove that,
+ * because a cloned disk or a copied configuration repeats it. */
 bool krc_is_one_cluster(krc *source, krc *target);
 
 #endif

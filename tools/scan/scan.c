@@ -170,7 +170,7 @@ int krc_scan_step(struct krc_scan *scan, krc_error *error)
     scan->handle->passed.scan = scan;
     scan->handle->pace.records_max = INT32_MAX; /* tools look at batches as they are stored */
     scan->handle->merger.records = 0;
-    scan->handle->is_scanning = true;
+    scan->handle->is_scanning = !scan->ops->has_judged_end;
     int polled = await_batch(scan, &batch, &failure);
     scan->handle->is_scanning = false;
     scan->handle->merger.records = scan->handle->config->merge_records;

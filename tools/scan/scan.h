@@ -36,6 +36,8 @@ struct krc_scan_ops {
     int (*passed)(void *arg, void *owner, const struct krc_item *item, krc_error *error);
     /* A range fails with KRC_E_NOT_FOUND as soon as the metadata lacks its topic. */
     bool expects_deletions;
+    /* The scan ends like a consumer's run, with KRC_E_INCOMPLETE if it has left records out. */
+    bool has_judged_end;
 };
 
 /* Set the first four fields, and initialise the rest to zero. */

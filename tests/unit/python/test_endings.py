@@ -115,22 +115,53 @@ def test_a_replay_by_pattern_has_lost_a_topic(brokers, tmp_path):
     assert replay("-t", "^t[13]").stderr == replay("-t", "t1").stderr == ""
 
 
+def test_a_deleted_topic_of_a_pattern_is_not_created_again(brokers, tmp_path):
+    for topic in "t1", "t2":
+        brokers.tell("create", topic, 1)
+        produce(brokers, 3, topic=topic)
+    replay = "replay", "-qb", brokers.address, "--to", tmp_path / "out", "-t", "^t"
+    command(*replay)
+    brokers.tell("delete t2")
+    assert command(*replay, "-Xallow.auto.create.topics=true").stderr == ""
+    assert brokers.tell("creations") == "0"
+
+
 @pytest.mark.parametrize("is_added", [False, True])
-@pytest.mark.parametrize("deleted", [0, 2])
-def test_a_partition_that_is_new_to_a_replay_has_lost_records(brokers, tmp_path, is_added, deleted):
+@pytest.mark.parametrize("deleted", [0, 2, 3])
+@pytest.mark.parametrize("start", [[], ["-o", "beginning"], ["-o", "end"]])
+def test_a_partition_that_is_new_to_a_replay_has_lost_records(
+    brokers, tmp_path, is_added, deleted, start
+):
     brokers.tell("create t", 1 if is_added else 2)
     produce(brokers, 3)
-    replay = functools.partial(command, "replay", "-qb", brokers.address, "--to", tmp_path / "out")
-    assert replay("-t", "t", "-p", 0).stderr == ""
+    to = tmp_path / "out"
+    replay = functools.partial(command, "replay", "-qb", brokers.address, "--to", to, "-tt", *start)
+    assert replay("-p", 0).stderr == ""
     if is_added:
         brokers.tell("grow t 2")
     for _ in range(3):
         brokers.tell("produce t 1 0", TIME, "k", "v")
     brokers.tell("trim t 1", deleted)
-    lines = replay("-t", "t").stderr.splitlines()
-    assert len(lines) == (is_added and deleted > 0)
-    assert all("t-1: this partition was added" in it and "offsets 0 to 1," in it for it in lines)
-    assert replay("-t", "t").stderr == ""
+    has_lost = is_added and deleted > 0
+    said = replay(status=3 if has_lost else 0).stderr
+    assert f"offsets 0 to {deleted - 1}" in said if has_lost else said == ""
+    assert replay("--new-losses-only").stderr == ""
+    if is_added:
+        assert len(command("read", "-d", to, "-p1", "-o", deleted).stdout.split()) == 3 - deleted
+
+
+@pytest.mark.parametrize("side", ["source", "target"])
+@pytest.mark.parametrize("is_stuck", [False, True])
+def test_a_comparison_behind_a_transaction(brokers, side, is_stuck):
+    block(brokers, TIME if is_stuck else int(time.time() * 1000))
+    brokers.tell("create u 1")
+    produce(brokers, 10, topic="u")
+    source, copy = "tu" if side == "source" else "ut"
+    sides = "-b", brokers.address, "--to-bootstrap-server", brokers.address
+    topics = "-t", source, f"--map-topic={source}={copy}"
+    done = command("compare", "-qJ", *sides, *topics, status=3 if is_stuck else 0)
+    assert json.loads(done.stdout)["verdict"] == ("uncertain" if is_stuck else "equal")
+    assert f"in the {side}, {STUCK}" in done.stderr if is_stuck else done.stderr == ""
 
 
 def test_a_future_end_is_announced(brokers, caplog):

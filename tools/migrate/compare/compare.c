@@ -8,6 +8,7 @@
 #include "admin/committed.h"
 #include "migrate/compare/cleanup.h"
 #include "migrate/compare/ends.h"
+#include "migrate/compare/stuck.h"
 #include "admin/options.h"
 #include "base/bytes.h"
 #include "base/random.h"
@@ -108,18 +109,19 @@ static int check_pairs(const struct krc_comparing *c)
 }
 
 /* A log directory with the cluster's id is a replica or a backup, which is worth comparing. */
-static void warn_of_same_topic(const struct krc_comparing *c)
+static int refuse_same_topic(const struct krc_comparing *c)
 {
     const struct krc_committed *row;
     size_t i = 0;
     while ((row = krc_committed_at(c->names[KRC_COPY], i)) != NULL &&
            strcmp(row->topic, row->metadata) != 0)
         i++;
-    if (row != NULL && krc_is_one_cluster(c->logs[KRC_ORIGINAL], c->logs[KRC_COPY]))
-        krc_admin_warn(c->admins[KRC_ORIGINAL],
-                       "source and target have the same cluster id, so topic %s is compared with "
-                       "itself: name another cluster, or name the copied topic with %s",
-                       row->topic, krc_option_label(c->options, KRC_OPTION_MAP_TOPIC));
+    if (row == NULL || !krc_is_one_cluster(c->logs[KRC_ORIGINAL], c->logs[KRC_COPY]))
+        return KRC_OK;
+    return krc_fail(c->error, KRC_E_INVALID,
+                    "source and target are one cluster, so topic %s would be compared with itself: "
+                    "name another cluster, or name the copied topic with %s",
+                    row->topic, krc_option_label(c->options, KRC_OPTION_MAP_TOPIC));
 }
 
 /* Adds the partitions that only the copies have. */
@@ -140,7 +142,7 @@ static int list_target(struct krc_comparing *c)
     }
     KRC_TRY(check_pairs(c));
     KRC_TRY(open_compared(c, KRC_COPY, c->names[KRC_COPY]));
-    warn_of_same_topic(c);
+    KRC_TRY(refuse_same_topic(c));
     for (size_t i = 0; krc_source_partition(c->logs[KRC_COPY], i, &p); i++) {
         const char *topic = original_of(c, p.topic);
         if (topic != NULL)
@@ -190,6 +192,18 @@ static int init_digester(struct krc_digester *d, const krc_options *options, krc
     return krc_random_seed(&d->seed, error);
 }
 
+/* A directory's open transaction is only found by reading. */
+static int doubt_if_stuck(struct krc_comparing *c, struct krc_compared *compared)
+{
+    struct krc_comparison *row = &compared->row;
+    KRC_TRY(krc_compare_judge_ends(c, compared, 1));
+    if (compared->stuck == NULL)
+        return KRC_OK;
+    row->is_equal = row->is_sound = false;
+    row->doubt = row->doubt != NULL ? row->doubt : compared->stuck;
+    return KRC_OK;
+}
+
 /* Earlier partitions may have taken hours.  Since then, retention may have moved a log's start, and
  * compaction may have removed records in favour of others beyond the measured end. */
 static int compare_next_set(struct krc_comparing *c, struct krc_cleanup_policy *policy)
@@ -207,6 +221,7 @@ static int compare_next_set(struct krc_comparing *c, struct krc_cleanup_policy *
         if (c->allows_cleanup && (c->done == 0 || strcmp(c->result->list[c->done - 1].row.topic,
                                                          list[i].row.topic) != 0))
             KRC_TRY(krc_warn_if_copy_expires(c, &list[i].row));
+        KRC_TRY(doubt_if_stuck(c, &list[i]));
         c->done++;
         krc_compare_report(c, &list[i].row);
     }
@@ -220,6 +235,7 @@ static int compare(struct krc_comparing *c)
     KRC_TRY(init_digester(&c->digester, c->options, c->error));
     KRC_TRY(list_rows(c));
     KRC_TRY(krc_compare_measure(c, c->result->list, c->result->count));
+    KRC_TRY(krc_compare_judge_ends(c, c->result->list, c->result->count));
     krc_compare_expect(c, c->result->list, c->result->count);
     struct krc_cleanup_policy policy = {0};
     while (c->done < c->result->count)
@@ -234,15 +250,19 @@ static void report_comparisons(const krc_comparison_list *list, krc_findings *fi
     for (size_t i = 0; (c = krc_comparison_at(list, i)) != NULL; i++) {
         equal += c->is_equal;
         sound += c->is_sound;
-        undecided += c->undecided > 0;
-        if (c->doubt != NULL)
+        const char *stuck = list->list[i].stuck;
+        undecided += c->undecided > 0 && stuck == NULL;
+        if (stuck != NULL)
+            krc_tell(findings, KRC_FOUND_END_NOT_REACHED, KRC_IN_PARTITION(c->topic, c->partition),
+                     "%s", stuck);
+        if (c->doubt != NULL && c->doubt != stuck)
             krc_tell(findings, KRC_FOUND_OFFSETS_LOST, KRC_IN_PARTITION(c->topic, c->partition),
                      "%s", c->doubt);
         if (c->error.code < 0)
             krc_tell_error(findings, krc_found_of_failure(&c->error), &c->error);
     }
     if (undecided > 0)
-        krc_tell(findings, KRC_FOUND_LEFT_OUT, KRC_NOWHERE,
+        krc_tell(findings, KRC_FOUND_NOTE, KRC_NOWHERE,
                  "%zu of %zu partitions were compared only up to an open transaction in the source",
                  undecided, count);
     krc_tell(findings, sound < count ? KRC_FOUND_RECORDS_DIFFER : KRC_FOUND_NOTE, KRC_NOWHERE,

@@ -36,10 +36,10 @@ static void take_offsets(struct krc_compared *to, enum krc_side side,
     }
     *log = (struct krc_log_offsets){found[KRC_LOG_START_OFFSET], found[KRC_LAST_STABLE_OFFSET],
                                     found[KRC_HIGH_WATERMARK], found[KRC_LOG_END_OFFSET]};
+    int64_t undecided = krc_greatest(krc_uncommitted_end(log) - krc_compared_until(log), 0);
     if (side == KRC_ORIGINAL)
-        to->row.undecided = krc_uncommitted_end(log) > krc_compared_until(log)
-                                ? krc_uncommitted_end(log) - krc_compared_until(log)
-                                : 0;
+        to->row.undecided = undecided;
+    krc_compared_see_undecided(to, side, undecided);
 }
 
 static int measure_slice(struct krc_comparing *c, enum krc_side side, struct krc_compared *list,

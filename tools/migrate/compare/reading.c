@@ -64,14 +64,19 @@ static int assign(struct pair_set *set, struct partition_pair *pair, enum krc_si
 static void unassign(struct pair_set *set, struct partition_pair *pair)
 {
     struct krc_comparison *row = &pair->compared->row;
-    struct krc_position at;
-    if (krc_position(set->readers[KRC_ORIGINAL].scan.handle, row->topic, row->partition, &at) >=
-        0) {
-        pair->compared->has_aborted |= at.read.aborted > 0;
-        row->undecided = at.undecided > row->undecided ? at.undecided : row->undecided;
+    for (enum krc_side side = 0; side < KRC_SIDES; side++) {
+        struct krc_scan *scan = &set->readers[side].scan;
+        const char *topic = krc_compared_topic(row, side);
+        struct krc_position at;
+        if (krc_position(scan->handle, topic, row->partition, &at) < 0)
+            at = (struct krc_position){0};
+        krc_compared_see_undecided(pair->compared, side, at.undecided);
+        if (side == KRC_ORIGINAL) {
+            pair->compared->has_aborted |= at.read.aborted > 0;
+            row->undecided = krc_greatest(row->undecided, at.undecided);
+        }
+        krc_scan_drop(scan, topic, row->partition);
     }
-    for (enum krc_side side = 0; side < KRC_SIDES; side++)
-        krc_scan_drop(&set->readers[side].scan, krc_compared_topic(row, side), row->partition);
 }
 
 static void unassign_all(struct pair_set *set)
@@ -100,12 +105,12 @@ static int take_event(void *arg, void *owner, const struct krc_event *event, krc
     const krc_config *config = c->admins[reader->side]->config;
     if (krc_event_kind(event) == KRC_KIND_GAP_UNPROVEN)
         config->note(config->note_arg, event);
-    else if (event->type == KRC_EVENT_NOTE)
-        krc_admin_note(config,
-                       krc_found_of_event(event) == KRC_FOUND_NOTE ? KRC_KIND_REMARK
-                                                                   : KRC_KIND_NOT_AS_ASKED,
-                       "%s", event->message);
-    else if (event->type == KRC_EVENT_INCOMPLETE)
+    else if (event->type == KRC_EVENT_NOTE && krc_found_of_event(event) == KRC_FOUND_NOTE)
+        krc_admin_note(config, KRC_KIND_REMARK, "%s", event->message);
+    else if (event->type == KRC_EVENT_NOTE && event->partition < 0)
+        krc_admin_report(config, krc_found_of_event(event), KRC_IN_TOPIC(event->topic), "%s",
+                         event->message);
+    else if (event->type == KRC_EVENT_NOTE || event->type == KRC_EVENT_INCOMPLETE)
         krc_admin_report(config, krc_found_of_event(event), krc_spot_of_event(event), "%s-%d: %s",
                          event->topic, (int)event->partition, event->message);
     else if (krc_event_casts_doubt(event) && pair != NULL)

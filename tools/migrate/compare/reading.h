@@ -18,6 +18,12 @@ struct krc_compared {
     /* Each side's log offsets, which are zero if the side lacks the partition.  A last stable
      * offset of -1 is determined while reading. */
     struct krc_log_offsets logs[KRC_SIDES];
+    enum krc_compared_end {
+        KRC_END_WHOLE,
+        KRC_END_OPEN,   /* an open transaction hides offsets */
+        KRC_END_JUDGED, /* that transaction is harmless, or `stuck` describes it */
+    } ends[KRC_SIDES];
+    const char *stuck;
     bool has_aborted;          /* in the source */
     int64_t last_before_start; /* the last source offset that `row.before_start` counts */
     int64_t missing_inside;    /* how many of `row.missing` are between two records of the copy */
@@ -62,6 +68,13 @@ static inline int64_t krc_compared_offsets(const struct krc_compared *c, enum kr
 {
     int64_t count = krc_compared_until(&c->logs[side]) - c->logs[side].log_start_offset;
     return count > 0 ? count : 0;
+}
+
+static inline void krc_compared_see_undecided(struct krc_compared *c, enum krc_side side,
+                                              int64_t offsets)
+{
+    if (offsets > 0 && c->ends[side] == KRC_END_WHOLE)
+        c->ends[side] = KRC_END_OPEN;
 }
 
 /* Returns a row for the same partition, without any results. */

@@ -112,26 +112,14 @@ START_TEST(what_cannot_be_read_is_not_equal)
 }
 END_TEST
 
-static int self_warnings;
-
-static void count_warning(void *arg, const struct krc_event *note)
-{
-    (void)arg;
-    self_warnings += krc_event_level(note) == KRC_LEVEL_WARNING &&
-                     strstr(note->message, "topic a is compared with itself") != NULL;
-}
-
 START_TEST(a_topic_is_no_copy_of_itself)
 {
     krc_comparison_list *list;
     create(1);
-    krc_config_set_note(admin->config, count_warning, NULL);
     compare(NULL, NULL);
-    ck_assert_int_eq(self_warnings, 0);
     OK(krc_options_select(with(NULL), "a", KRC_ALL_PARTITIONS, &error));
-    OK(krc_admin_compare(admin, admin, options, &list, &error));
-    ck_assert_int_eq(self_warnings, 1);
-    krc_comparison_list_free(list);
+    FAILS(krc_admin_compare(admin, admin, options, &list, &error), KRC_E_INVALID,
+          "topic a would be compared with itself");
 }
 END_TEST
 
