@@ -64,7 +64,8 @@ static enum krc_found found_of_note(const struct krc_event *event)
     return KRC_FOUND_WARNING;
 }
 
-enum krc_found krc_found_in_archive(enum krc_kind kind)
+/* Returns KRC_FOUND_KINDS if the finding depends on the type of the event instead. */
+static enum krc_found found_in_archive(enum krc_kind kind)
 {
     switch (kind) {
     case KRC_KIND_UNPROVEN:
@@ -82,7 +83,7 @@ enum krc_found krc_found_in_archive(enum krc_kind kind)
 
 enum krc_found krc_found_of_event(const struct krc_event *event)
 {
-    enum krc_found kind = krc_found_in_archive(krc_event_kind(event));
+    enum krc_found kind = found_in_archive(krc_event_kind(event));
     if (kind != KRC_FOUND_KINDS)
         return kind;
     switch (event->type) {

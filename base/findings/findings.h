@@ -93,12 +93,6 @@ void krc_findings_clear(krc_findings *findings);
 enum krc_found krc_found_of_event(const struct krc_event *event);
 struct krc_spot krc_spot_of_event(const struct krc_event *event);
 
-/*
- * Returns the finding for a kind of event that an archive reader reports.  Returns KRC_FOUND_KINDS
- * if the finding depends on the event's type instead.
- */
-enum krc_found krc_found_in_archive(enum krc_kind kind);
-
 /* Returns the finding for an error that ends the job. */
 enum krc_found krc_found_of_failure(const krc_error *error);
 

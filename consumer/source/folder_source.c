@@ -7,7 +7,6 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/kind.h"
-#include "consumer/source/stuck_log.h"
 #include "consumer/source/time_rule.h"
 #include "kafka/logdir/times.h"
 
@@ -73,12 +72,12 @@ static int move(struct krc_folder_source *s, int64_t position, bool settled, krc
     s->has_batch = false;
     s->expected = -1;
     s->stable = INT64_MAX;
-    s->is_stuck = false;
-    s->evidence.end = 0;
+    s->verdict = (struct krc_log_verdict){0};
     s->settled = settled;
     KRC_TRY(krc_reader_seek(s->reader, position, error));
     if (krc_reads_committed(&s->base)) {
-        KRC_TRY(krc_lookahead_begin(&s->ahead, position, settled, &s->stable, error));
+        KRC_TRY(krc_lookahead_begin(&s->ahead, position, settled || s->passed.is_wanted, &s->stable,
+                                    error));
         s->settled = s->stable > position;
     }
     s->expected = position;
@@ -184,14 +183,21 @@ KRC_COLD static int stop_at_transaction(struct krc_folder_source *s, int64_t pos
                                         krc_error *error)
 {
     int64_t end = krc_least(until_of(&s->base), s->log_end);
-    if (!s->base.has_judged_end || position >= end || s->evidence.end > 0)
+    if (!s->base.has_judged_end || position >= end || krc_log_is_judged(&s->verdict))
         return KRC_OK;
-    s->evidence = krc_evidence_between(s->stable, end);
-    int rc = krc_log_is_stuck(s->log, &s->evidence, s->base.config->transaction_stuck_ms, error);
-    s->is_stuck = rc > 0;
-    if (rc < 0)
-        s->evidence.end = 0;
-    return rc;
+    return krc_judge_log(&s->verdict, s->log, s->stable, end, krc_now_ms(),
+                         s->base.config->transaction_stuck_ms, error);
+}
+
+KRC_COLD static int pass_open_batch(struct krc_open_batches *passed,
+                                    const struct krc_batch_header *header)
+{
+    if (passed->records == 0)
+        passed->first = header->base_offset;
+    if (passed->records == 0 || header->base_offset > passed->last)
+        passed->records += header->count;
+    passed->last = header->base_offset;
+    return KRC_TXN_ABORTED;
 }
 
 /* Finds out whether a batch's transaction was committed.  An open transaction sets the last stable
@@ -202,6 +208,8 @@ static int fate(struct krc_source *source, const struct krc_batch_header *header
     int found = krc_lookahead_fate(&s->ahead, header, error);
     if (found != KRC_TXN_UNDECIDED)
         return found;
+    if (s->passed.is_wanted)
+        return pass_open_batch(&s->passed, header);
     s->stable = header->base_offset;
     KRC_TRY(stop_at_transaction(s, s->stable, error));
     return found;
@@ -245,8 +253,9 @@ KRC_COLD static int find_folder_end(struct krc_folder_source *source, int64_t *e
                                     krc_error *error)
 {
     *end = source->log_end;
-    return source->base.config->read_uncommitted ? KRC_OK
-                                                 : krc_folder_source_stable(source, end, error);
+    return source->base.config->read_uncommitted || source->passed.is_wanted
+               ? KRC_OK
+               : krc_folder_source_stable(source, end, error);
 }
 
 KRC_COLD int krc_folder_source_batch_at(struct krc_folder_source *source, int64_t offset,
@@ -262,6 +271,7 @@ static int scan_folder_for_time(const struct krc_folder_source *s, struct krc_ti
     const struct krc_log_place *place = s->log->place;
     struct krc_source *own;
     KRC_TRY(krc_folder_source_new(&own, place, s->base.config, s->base.codecs, error));
+    krc_folder_source_of(own)->passed.is_wanted = s->passed.is_wanted;
     int rc = krc_time_scan_files(scan, own, place->topic, place->partition, error);
     close_source(own);
     return rc;
@@ -505,11 +515,7 @@ static bool remark_unproven(const struct krc_folder_source *s, struct krc_event 
 
 static bool remark_stuck(const struct krc_folder_source *s, struct krc_event *event)
 {
-    event->kind = KRC_KIND_END_INCOMPLETE;
-    event->to = s->evidence.end;
-    krc_describe_stuck(&s->evidence, event->from, krc_now_ms(), event->message,
-                       sizeof event->message);
-    return s->is_stuck;
+    return krc_remark_on_stuck_log(&s->verdict, event);
 }
 
 KRC_COLD static bool remark(const struct krc_source *source, int i, struct krc_event *event)

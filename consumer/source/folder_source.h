@@ -4,7 +4,7 @@
 
 #include "txnfilter/lookahead.h"
 #include "consumer/source/source.h"
-#include "consumer/source/stuck.h"
+#include "consumer/source/stuck_log.h"
 
 struct krc_folder_source {
     struct krc_source base;
@@ -25,8 +25,14 @@ struct krc_folder_source {
     bool lacks_times;  /* a record was looked for by time, but records have no timestamps */
     /* How many records were returned at or after the high watermark. */
     int64_t beyond_high_watermark;
-    bool is_stuck; /* reading has stopped at a stuck transaction, which `evidence` describes */
-    struct krc_txn_evidence evidence; /* its `end` is 0 until a transaction has been judged */
+    struct krc_log_verdict verdict; /* on the transaction at `stable` */
+    /* A restore sets `is_wanted`, because no broker will end the open transactions of a dead disk.
+     * Their batches then count as aborted, and reading continues behind them. */
+    struct krc_open_batches {
+        bool is_wanted;
+        int64_t first, last; /* the base offsets of the first and the last such batch */
+        int64_t records;
+    } passed;
 };
 
 /* Allocates and opens a source.  Its `close` operation frees it. */

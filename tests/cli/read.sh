@@ -182,16 +182,16 @@ expect 0 '' '' read -q -d "$dir/hwm" -t trimmed -f ''
 printf '0\n1\ntrimmed 0 95\n' >"$dir/hwm/replication-offset-checkpoint"
 run 3 read -q -d "$dir/hwm" -t trimmed --until hwm -f '' --account json
 same 'a high watermark beyond the end' '52 95 38 0 0 0 5 0 0' "$(account trimmed 0)"
-run 0 read -d "$dir/hwm" -t trimmed -f ''
+run 3 read -d "$dir/hwm" -t trimmed -f ''
 same 'is told' 1 "$(grep -c 'the log ends at offset 90, but its checkpoints say 95' "$dir/err")"
 
 # what may be a loss is always said, whether or not notes are wanted
 short='krc: trimmed-0: the log ends at offset 90, but its checkpoints say 95: the last segment is missing or incomplete, or the checkpoints are newer than the rest of a copy (--until hwm counts the missing offsets as lost)'
-expect 0 '' "$short" read -q -d "$dir/hwm" -t trimmed -f ''
-run 0 read --log-level warn -d "$dir/hwm" -t trimmed -f ''
+expect 3 '' "$short" read -q -d "$dir/hwm" -t trimmed -f ''
+run 3 read --log-level warn -d "$dir/hwm" -t trimmed -f ''
 same 'with --log-level warn, too' "$short" "$(grep krc: "$dir/err")"
-expect 0 '' "$short" replay -q -d "$dir/hwm" -t trimmed --to "$dir/ends-early"
-run 0 verify -q -d "$dir/hwm" -t trimmed
+expect 3 '' "$short" replay -q -d "$dir/hwm" -t trimmed --to "$dir/ends-early"
+run 3 verify -q -d "$dir/hwm" -t trimmed
 same 'by verify, too' "$short" "$(cat "$dir/err")"
 
 # the lost end has a marker, so reading stops before committed records
@@ -208,12 +208,12 @@ same 'with the advice' 62 "$(cat "$dir/cut-saved"/txns-1*.jsonl | wc -l)"
 mv "$dir/hwm/txns-0" "$dir/txns-0"
 gone='krc: no directory for txns-0, but the checkpoints list records there: they are lost, unless they were deleted, or moved to another broker or disk (name all disks of a broker with -d)'
 for command in read verify "replay --to $dir/without"; do
-    run 0 $command -q -d "$dir/hwm" -t txns
+    run 3 $command -q -d "$dir/hwm" -t txns
     same "$command without a folder" "$gone" "$(cat "$dir/err")"
     run 0 $command -q -d "$dir/hwm" -t txns -p 1
     same "$command of another partition" '' "$(cat "$dir/err")"
 done
-run 0 verify -q -d "$dir/hwm"
+run 3 verify -q -d "$dir/hwm"
 same 'all partitions' 1 "$(grep -cFx "$gone" "$dir/err")"
 run 1 read -q -d "$dir/hwm" -t txns -p 0
 same 'alone' "$gone" "$(head -n 1 "$dir/err")"

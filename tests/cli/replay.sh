@@ -234,7 +234,7 @@ run 1 replay -q -d "$LOGS" -t trimmed -o 1000 --to "$dir/beyond"
 same 'a start beyond the end' 1 "$(grep -c 'trimmed-0 ends before the start offset' "$dir/err")"
 mkdir "$dir/cut"
 cp -r "$LOGS/codec-none-0" "$LOGS/trimmed-0" "$LOGS"/*checkpoint "$dir/cut"
-run 0 replay -q -d "$dir/cut" --to "$to"
+run 0 replay -q -d "$dir/cut" -t codec-none -t trimmed --to "$to"
 cksum <"$to/codec-none-0.jsonl" >"$dir/want"
 truncate -s 2387 "$dir/cut/codec-none-0/00000000000000000000.log" # behind offset 13
 run 1 replay -d "$dir/cut" --to "$to" --account json
@@ -245,7 +245,7 @@ same 'the account stays' '0 750 750 0 0 0 0 0 0' "$(account codec-none 0)"
 same 'the others go on' '52 90 38 0 0 0 0 0 0' "$(account trimmed 0)"
 run 3 replay -q -d "$dir/cut" --to "$to" --new-history
 cp "$LOGS/codec-none-0/00000000000000000000.log" "$dir/cut/codec-none-0"
-run 0 replay -q -d "$dir/cut" --to "$to" --new-history
+run 0 replay -q -d "$dir/cut" -t codec-none -t trimmed --to "$to" --new-history
 same 'the old files stay' "$(cat "$dir/want")" "$(cksum <"$to/codec-none-0.jsonl")"
 same 'the new ones' "$(seq 14 749)" "$(jq .offset "$to/codec-none-0.h2.jsonl")"
 
@@ -264,7 +264,7 @@ sed -i 's/^topic_id: ..../topic_id: ABCD/' "$dir/txns/txns-0/partition.metadata"
 run 1 $segments -t txns:0 --until 50
 same 'end markers after a refusal' "$(cat "$dir/want")" "$(archive)"
 run 3 $segments -t txns:0 --new-history
-same 'the first history after a new one' "$(cat "$dir/want")" "$(archive)"
+same 'the first history after a new one' "$(sed '$s/0$/3/' "$dir/want")" "$(archive)"
 copy_txns
 run 0 $segments -t txns:0 --until 50
 "$KRC" read -q -d "$to" -t txns -p 0 -f '%o\n' >"$dir/want"

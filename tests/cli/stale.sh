@@ -142,11 +142,10 @@ for format in jsonl segment; do
     rm "$(find "$to" -type f -path '*txns*' | sort | tail -n 1)"
     run 3 verify -d "$to"
 done
-for command in read verify; do
-    run 0 $command -d "$dir/copy" -q
-    said "$command of a copy whose store has moved on" 'cannot tell whether some are missing'
-    run 3 $command -d "$dir/copy" --strict
-done
+run 0 read -d "$dir/copy" -q
+said 'a copy whose store has moved on' 'cannot tell whether some are missing'
+run 3 read -d "$dir/copy" --strict
+run 3 verify -d "$dir/copy"
 run 1 replay -d "$LOGS" -t txns:0 --to "$dir/copy" --format segment --store "$dir/other/krc.db"
 said "another archive's store" 'check --store'
 
@@ -162,7 +161,7 @@ for manifest in . _krc/commits; do
     cp -r "$to/." "$dir/copy"
     sums "$dir/copy" >"$dir/sums"
     for command in read verify; do
-        run 0 $command -d "$dir/copy" -q
+        run 0 $command -d "$dir/copy"
         said "$manifest: $command names expired files" 'present but left out'
     done
     run 0 files "$dir/copy"

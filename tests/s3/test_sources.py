@@ -131,7 +131,7 @@ def test_markers_decide_if_the_replay_has_not(archive):
     for flags in ([], uncommitted, ["-o", 50]):
         status = 0 if flags is uncommitted else 3  # the transaction is stuck
         wanted = rows("read", *source, *flags, status=status)
-        assert rows("read", "-d", path, *flags) == wanted
+        assert rows("read", "-d", path, *flags, status=status) == wanted
     assert rows("txns", "-d", path, "-t", "txns") == rows("txns", *TXNS) != []
     path = archive("directory", *source, *uncommitted)
     assert rows("read", "-d", path, *uncommitted) == rows("read", *source, *uncommitted)

@@ -59,7 +59,7 @@ int32_t krc_next_other_history(const krc *logs, const char *topic, int32_t parti
 void krc_mention_later_history(const krc *logs, const char *topic, int32_t partition)
 {
     const struct krc_archived_partition *p = default_log(logs, topic, partition);
-    if (p != NULL && next_other_log(p->history, NULL) != NULL)
+    if (p != NULL && krc_has_later_records(p->history))
         krc_admin_report(logs->config, KRC_FOUND_LEFT_OUT, KRC_IN_PARTITION(topic, partition),
                          "%s-%d: this is the log from before it was truncated or recreated: set "
                          "archive.history=%d for the current log",

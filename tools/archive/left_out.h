@@ -17,16 +17,8 @@ int krc_manifest_find_left_out(struct krc_manifest *manifest, struct krc_store *
 bool krc_describe_left_out(const struct krc_manifest_history *history, enum krc_left_out why,
                            char *text, size_t size);
 
-/*
- * Returns the kind of finding for a reason.  An expiry record explains expired files, but other
- * files that are left out may hold records that the archive lacks.
- */
-static inline enum krc_kind krc_kind_of_left_out(enum krc_left_out why)
-{
-    return why == KRC_LEFT_EXPIRED ? KRC_KIND_REMARK : KRC_KIND_UNPROVEN;
-}
-
-/* Adds a finding for each reason for which the history leaves files out. */
+/* Adds a finding for each reason for which the history leaves files out.  An expiry record explains
+ * expired files, but the other files may contain records that the archive is missing. */
 int krc_report_left_out(const struct krc_manifest_history *history, krc_findings *findings,
                         krc_error *error) KRC_MUST_USE;
 

@@ -6,13 +6,25 @@
 #include "archive/lock_note.h"
 
 #include <stdio.h>
+#include <sys/stat.h>
 
+#include "base/clock.h"
 #include "base/crc.h"
 #include "base/files.h"
 #include "store_tables/image.h"
 #include "store_tables/sinks.h"
 
 #define CHECK_LINE "crc32 %08x\n"
+
+int64_t krc_last_run_ms(const struct krc_storage *storage)
+{
+    char path[PATH_MAX];
+    struct stat status;
+    snprintf(path, sizeof path, "%s/" KRC_LOCK_NAME, storage->location);
+    return krc_storage_has(storage, KRC_HAS_PATHS) && stat(path, &status) == 0
+               ? (int64_t)status.st_mtime * 1000
+               : krc_now_ms();
+}
 
 void krc_lock_note_print(const struct krc_lock_note *w, struct krc_strbuf *text)
 {

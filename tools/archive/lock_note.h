@@ -33,6 +33,9 @@ int krc_lock_note_read(struct krc_lock_note *lock_note, struct krc_storage *stor
 int krc_lock_note_read_in(struct krc_lock_note *lock_note, const char *directory,
                           krc_error *error) KRC_MUST_USE;
 
+/* Returns when a replay last wrote the lock file, or the current time if there is no such file. */
+int64_t krc_last_run_ms(const struct krc_storage *storage);
+
 /* Prints the note, as the lines that follow the lock file's first line. */
 void krc_lock_note_print(const struct krc_lock_note *lock_note, struct krc_strbuf *text);
 

@@ -193,12 +193,6 @@ def file_unchecked(s):
 
 
 @row(0)
-def left_out(s):
-    logs = s.logs(Log([*RECORDS, Record("open", 9, "committed")]))  # without its marker
-    return Job("restore", logs, "topic-prefix=r", s.cluster())
-
-
-@row(0)
 def offsets_purged(s):
     cluster = s.cluster("repartition")
     s.backup(cluster, "t-repartition", ())
@@ -231,12 +225,6 @@ def repair_step(s):
 
 
 # ---- Doubts
-
-
-@row(0)
-def log_unproven(s):
-    checkpoint(logs := s.logs(), "replication", "t 0 12")
-    return Job("jsonl", "t", s.out, {"log.dirs": logs})
 
 
 @row(0)
@@ -332,6 +320,18 @@ def transaction_misjudged(s):
 @row(3)
 def end_not_reached(s):
     return Job("jsonl", "t", s.out, s.cluster("hidden-end") | {"fetch.max.wait.ms": 10})
+
+
+@row(3)
+def left_out(s):
+    logs = s.logs(Log([Record("open", 0, "committed"), *RECORDS]))  # without its marker
+    return Job("restore", logs, "topic-prefix=r", s.cluster())
+
+
+@row(3)
+def log_unproven(s):
+    checkpoint(logs := s.logs(), "replication", "t 0 12")
+    return Job("jsonl", "t", s.out, {"log.dirs": logs})
 
 
 @row(3)

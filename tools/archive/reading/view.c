@@ -75,6 +75,17 @@ int32_t krc_number_for_newest(const struct krc_manifest_history *h)
     return highest;
 }
 
+bool krc_has_later_records(const struct krc_manifest_history *h)
+{
+    bool is_same_log = true;
+    while (!h++->is_newest) {
+        is_same_log &= krc_beginning_of(h) == KRC_BEGAN_AS_FULL_COPY;
+        if (!is_same_log && h->file_count > 0)
+            return true;
+    }
+    return false;
+}
+
 static int rank_history(const struct choosing *c, const struct krc_manifest_history *h)
 {
     return 4 * h->is_named + 2 * krc_same_or_unknown(&h->topic_id, &c->id) +

@@ -33,6 +33,10 @@ struct krc_history_choice {
 /* Returns the `number` that chooses the newest history of this history's partition. */
 int32_t krc_number_for_newest(const struct krc_manifest_history *history);
 
+/* Returns whether a later history of the partition contains records.  A full copy does not count,
+ * because it repeats the same log. */
+bool krc_has_later_records(const struct krc_manifest_history *history);
+
 struct krc_archive_view {
     /* The archives, which still belong to the caller. */
     struct krc_archives *archives;

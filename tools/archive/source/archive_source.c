@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "archive/lock_note.h"
 #include "archive/reading/times.h"
 #include "archive/source/remarks.h"
 #include "archive/source/tombstones.h"
@@ -134,13 +135,25 @@ static int pass_archive_gap(struct krc_source *source, struct krc_item *item, in
     return KRC_ANSWERED;
 }
 
+/* A transaction that was young at the replay's last run is not stuck, however old the archive is. */
+static int judge_transaction(struct archive_source *s, krc_error *error)
+{
+    if (!s->base.has_judged_end || krc_log_is_judged(&s->verdict))
+        return KRC_OK;
+    return krc_judge_log(&s->verdict, s->ahead.log, s->stable, end_of_reading(s),
+                         krc_last_run_ms(s->partition->history->manifest->storage),
+                         s->base.config->transaction_stuck_ms, error);
+}
+
 static int decide_by_marker(struct krc_source *source, const struct krc_batch_header *header,
                             krc_error *error)
 {
     struct archive_source *s = archive_of(source);
     int found = krc_lookahead_fate(&s->ahead, header, error);
-    if (found == KRC_TXN_UNDECIDED)
-        s->stable = header->base_offset;
+    if (found != KRC_TXN_UNDECIDED)
+        return found;
+    s->stable = header->base_offset;
+    KRC_TRY(judge_transaction(s, error));
     return found;
 }
 
@@ -213,6 +226,7 @@ static int fill_item(struct archive_source *s, bool settled, struct krc_item *it
         s->sought = position;
         s->window_files = FIRST_WINDOW_FILES;
         s->stable = INT64_MAX;
+        s->verdict = (struct krc_log_verdict){0};
         s->delivered = position == s->partition->start ? 0 : -1;
     }
     if (position < s->start || position >= end_of_reading(s) || s->base.is_sated) {
@@ -222,7 +236,7 @@ static int fill_item(struct archive_source *s, bool settled, struct krc_item *it
     }
     if (position >= s->limit)
         KRC_TRY(open_files(s, position, settled, error));
-    return position < s->stable ? read_item(s, item, error) : KRC_OK;
+    return position < s->stable ? read_item(s, item, error) : judge_transaction(s, error);
 }
 
 /* The look-up ignores markers, but not the aborted records that some archives have. */

@@ -58,7 +58,7 @@ static const char *word_for_beginning(const struct krc_manifest_history *h)
 static bool remark_later_history(const struct archive_source *s, struct krc_event *event)
 {
     const struct krc_manifest_history *h = s->copies.newest->history;
-    if (!s->copies.newest->is_default_history || h->is_newest)
+    if (!s->copies.newest->is_default_history || !krc_has_later_records(h))
         return false;
     event->type = KRC_EVENT_INCOMPLETE;
     snprintf(event->message, sizeof event->message,
@@ -88,9 +88,8 @@ static bool remark_tombstones(const struct archive_source *s, struct krc_event *
              "keys as present; to get the current keys, read again from the beginning, without an "
              "end",
              (long long)s->course.missed_tombstones);
-    if (s->base.config->is_strict)
-        event->type = KRC_EVENT_LOST;
-    event->kind = KRC_KIND_UNPROVEN;
+    event->type = KRC_EVENT_INCOMPLETE;
+    event->kind = KRC_KIND_LEFT_OUT;
     return s->course.missed_tombstones > 0;
 }
 
@@ -101,8 +100,14 @@ static bool remark_expired_copy(const struct archive_source *s, struct krc_event
         "the range ends before the oldest full copy that is kept was made (at offset %lld), so "
         "it lacks the values that had been overwritten by then",
         (long long)s->copies.expired_to);
+    event->type = KRC_EVENT_INCOMPLETE;
     event->kind = KRC_KIND_LEFT_OUT;
     return s->course.last_gap > 0 && s->base.until >= 0 && s->base.until < s->copies.expired_to;
+}
+
+static bool remark_stuck(const struct archive_source *s, struct krc_event *event)
+{
+    return krc_remark_on_stuck_log(&s->verdict, event);
 }
 
 static bool remark_filter(const struct archive_source *s, struct krc_event *event)
@@ -131,10 +136,9 @@ static bool remark_left_out(const struct archive_source *s, int i, struct krc_ev
     for (const struct krc_manifest_history *h = s->copies.newest->history;; h--) {
         for (enum krc_left_out why = 0; why < KRC_LEFT_REASONS; why++)
             if (krc_describe_left_out(h, why, event->message, sizeof event->message) && i-- == 0) {
-                enum krc_kind kind = krc_kind_of_left_out(why);
-                if (kind == KRC_KIND_UNPROVEN && s->base.config->is_strict)
+                event->kind = why == KRC_LEFT_EXPIRED ? KRC_KIND_REMARK : KRC_KIND_UNPROVEN;
+                if (why != KRC_LEFT_EXPIRED && s->base.config->is_strict)
                     event->type = KRC_EVENT_LOST;
-                event->kind = kind;
                 return true;
             }
         if (h->cause == KRC_HISTORY_FIRST ||
@@ -148,9 +152,9 @@ bool krc_remark_on_archive(const struct krc_source *source, int i, struct krc_ev
     const struct archive_source *s = (const struct archive_source *)source;
     const struct krc_event blank = *event;
     static bool (*const remarks[])(const struct archive_source *, struct krc_event *) = {
-        remark_unpublished,   remark_stray,           remark_count,
-        remark_later_history, remark_expired_history, remark_filter,
-        remark_expired,       remark_tombstones,      remark_expired_copy};
+        remark_unpublished,     remark_stray,  remark_count,   remark_later_history,
+        remark_expired_history, remark_filter, remark_expired, remark_tombstones,
+        remark_expired_copy,    remark_stuck};
     for (size_t k = 0; k < sizeof remarks / sizeof *remarks; k++) {
         *event = blank;
         if (remarks[k](s, event) && i-- == 0)

@@ -4,6 +4,7 @@
 
 #include "archive/reading/copies.h"
 #include "consumer/source/source.h"
+#include "consumer/source/stuck_log.h"
 #include "txnfilter/lookahead.h"
 
 /* The way of a reader through a partition's full copies, since its last seek. */
@@ -34,9 +35,10 @@ struct archive_source {
     krc_error postponed; /* the error of reading ahead for a merged batch; its code may be 0 */
     struct krc_batch_view batch;
 
-    struct krc_lookahead ahead; /* with a log of its own, if markers decide */
-    int64_t stable;             /* INT64_MAX: no open transaction was found */
-    int64_t delivered;          /* since the start; -1: reading has left something out */
+    struct krc_lookahead ahead;     /* with a log of its own, if markers decide */
+    int64_t stable;                 /* INT64_MAX: no open transaction was found */
+    struct krc_log_verdict verdict; /* on the transaction at `stable` */
+    int64_t delivered;              /* since the start; -1: reading has left something out */
 };
 
 /* Implements the `remark` operation of source.h. */

@@ -213,6 +213,28 @@ static void warn_of_dropped_topics(const struct krc_recorder *r,
                              (long long)last->id);
 }
 
+/* A partition that was added since the last point began at offset 0.  Kafka Streams purges what it has
+ * read, which is no loss. */
+static void report_trimmed_partitions(const struct krc_recorder *r,
+                                      const struct krc_waiting_point *w)
+{
+    for (size_t i = 0; i < w->point.log_count; i++) {
+        const struct krc_point_log *log = &w->point.logs[i];
+        const struct krc_durable *saved = &w->since[i].saved;
+        if (saved->kept_from <= 0 || saved->has_loss || krc_has_repartition_name(log->topic))
+            continue;
+        const struct krc_point_log *then = krc_point_find_log(&r->catalog.newest, log->topic, 0);
+        if (then != NULL && then->partitions > 0 && log->partition >= then->partitions &&
+            !krc_is_other_topic(&then->topic_id, &log->topic_id))
+            krc_admin_report(
+                r->config, KRC_FOUND_OFFSETS_LOST,
+                KRC_IN_OFFSETS(log->topic, log->partition, 0, saved->kept_from),
+                "%s-%d was added after the last restore point, and Kafka deleted its offsets 0 to "
+                "%lld before they were saved; back up more often, or raise the retention",
+                log->topic, (int)log->partition, (long long)saved->kept_from - 1);
+    }
+}
+
 /* This comes last, because a topic keeps its first doubt.  The points of a replay stay proven. */
 static void doubt_refused_settings(const struct krc_recorder *r, struct krc_saved_point *p)
 {
@@ -299,8 +321,10 @@ static int publish_point(struct krc_recorder *r, struct krc_waiting_point *w, kr
         return r->options.follows ? KRC_POINT_NONE : KRC_POINT_SPOILED;
     }
     KRC_TRY(krc_recorder_close_deleted(r, point, error));
-    if (r->means.narrows)
+    if (r->means.narrows) {
         warn_of_dropped_topics(r, point);
+        report_trimmed_partitions(r, w);
+    }
     KRC_TRY(krc_catalog_add(&r->catalog, r->storage, point, error));
     if (r->options.has_published != NULL)
         r->options.has_published(r->options.arg, r->catalog.newest_id, point->time_ms, is_proven);

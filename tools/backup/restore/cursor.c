@@ -7,6 +7,7 @@
 #include "archive/source/archive_source.h"
 #include "backup/restore/archived.h"
 #include "backup/restore/spool.h"
+#include "consumer/source/folder_source.h"
 #include "consumer/source/places.h"
 
 int krc_input_source(struct krc_restore_input *b, const struct krc_input_part *part,
@@ -15,8 +16,13 @@ int krc_input_source(struct krc_restore_input *b, const struct krc_input_part *p
     *source = NULL;
     if (part->place == NULL)
         return part->spooled != NULL ? krc_line_spool_source_new(source, b, part, error) : KRC_OK;
-    if (part->place->provider == NULL)
-        return krc_place_source_new(source, part->place, b->config, b->codecs, error);
+    if (part->place->provider == NULL) {
+        KRC_TRY(krc_place_source_new(source, part->place, b->config, b->codecs, error));
+        /* a replay may still add the missing markers to its own segments */
+        krc_folder_source_of(*source)->passed.is_wanted =
+            !part->place->lacks_manifest && !part->place->is_unproven;
+        return KRC_OK;
+    }
     KRC_TRY(krc_archive_source_new(source, part->place, b->archive_config, b->codecs, error));
     krc_archive_source_set_codec(*source, KRC_GZIP);
     return KRC_OK;
@@ -156,8 +162,6 @@ static void report_event(void *arg, const struct krc_event *event,
     }
     enum krc_found kind = krc_found_of_event(event);
     c->has_met_loss |= event->type != KRC_EVENT_NOTE;
-    if (event->type == KRC_EVENT_INCOMPLETE) /* the target cannot get those records later */
-        kind = KRC_FOUND_OFFSETS_LOST;
     (void)!krc_input_report_event(c->backup->findings, kind,
                                   c->part->place != NULL ? krc_archived(c->part->place) : NULL,
                                   event, &c->failure);
@@ -213,6 +217,7 @@ int krc_input_seek(struct krc_input_cursor *c, struct krc_restore_input *b,
     if (source == NULL)
         return KRC_OK;
     source->until = until;
+    source->has_judged_end = !b->is_surveyed && !b->keeps_to_point;
     krc_tracker_open(&c->tracker, &c->place, source, report_event, c);
     c->tracker.taker.take = krc_take_packed;
     /* the survey has shown that no earlier transaction is open, so no round searches for one */
@@ -221,9 +226,29 @@ int krc_input_seek(struct krc_input_cursor *c, struct krc_restore_input *b,
                           : krc_tracker_assign(&c->tracker, offset, NULL, error);
 }
 
-/* Nothing is restored beyond an open transaction. */
+/* If other records follow an open transaction, the target gets a log with a hole that nothing can fill. */
+static int report_open_batches(const struct krc_input_cursor *c,
+                               const struct krc_open_batches *passed, krc_error *error)
+{
+    int64_t end = c->tracker.offsets.position;
+    if (passed->records == 0 || c->backup->is_surveyed)
+        return KRC_OK;
+    return krc_report(
+        c->backup->findings,
+        end - passed->first > passed->records ? KRC_FOUND_LEFT_OUT : KRC_FOUND_WARNING,
+        KRC_IN_OFFSETS(c->part->topic, c->part->partition, passed->first, end), error,
+        "%s-%d: %lld records from offset %lld on are left out, because their transaction has not "
+        "ended; all other records are restored; krc txns shows the producer",
+        c->part->topic, (int)c->part->partition, (long long)passed->records,
+        (long long)passed->first);
+}
+
+/* An archive may grow, so its restore ends at an open transaction, where a later restore can continue. */
 static int report_undecided(struct krc_input_cursor *c, krc_error *error)
 {
+    const struct krc_folder_source *folder = krc_folder_source_of(c->tracker.source);
+    if (folder != NULL && folder->passed.is_wanted)
+        return report_open_batches(c, &folder->passed, error);
     long long undecided = c->tracker.source->ops->undecided(c->tracker.source);
     if (undecided <= 0)
         return KRC_OK;

@@ -35,6 +35,7 @@ enum krc_log_kind krc_log_kind(const krc *handle, const char *topic, int32_t par
     const struct krc_log_place *place = krc_log_places_get(&handle->places, topic, partition);
     if (place != NULL && place->provider != NULL)
         return KRC_LOG_OF_ARCHIVE;
-    return place != NULL && place->lacks_manifest && !place->is_unproven ? KRC_LOG_WITHOUT_MANIFEST
-                                                                         : KRC_LOG_OF_BROKER;
+    return place != NULL && (place->is_unproven ? place->file == NULL : place->lacks_manifest)
+               ? KRC_LOG_WITHOUT_MANIFEST
+               : KRC_LOG_OF_BROKER;
 }

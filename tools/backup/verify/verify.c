@@ -172,10 +172,12 @@ static int end_log(struct krc_verify *v, krc_error *error)
     v->summary->log_start_offset = log->log_start_offset;
     v->summary->log_end_offset = end;
     report_missing_segments(v);
-    if (tail[0] != '\0')
-        krc_verify_report(
-            v, log->place->stopped_cleanly ? KRC_FOUND_FILE_DAMAGED : KRC_FOUND_LOG_UNPROVEN, "%s",
-            tail);
+    if (tail[0] != '\0') /* a running broker may have preallocated the rest of the segment */
+        krc_verify_report(v,
+                          log->place->stopped_cleanly          ? KRC_FOUND_FILE_DAMAGED
+                          : krc_reader_tail_is_torn(v->reader) ? KRC_FOUND_LOG_UNPROVEN
+                                                               : KRC_FOUND_NOTE,
+                          "%s", tail);
     KRC_TRY(krc_verify_snapshots(v, end, error));
     krc_verify_end_transactions(v);
     if (!v->end_known || log->place->file != NULL)

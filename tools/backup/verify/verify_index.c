@@ -68,7 +68,9 @@ static int load(struct krc_verify *v, enum krc_index_kind kind, krc_error *error
         return rc;
     size_t more = f->file.len % kinds[kind].entry;
     if (more != 0) /* a running broker may be truncating it, or was killed while doing so */
-        krc_verify_report(v, krc_verify_lag_kind(v),
+        krc_verify_report(v,
+                          krc_verify_lag_kind(v) == KRC_FOUND_FILE_DAMAGED ? KRC_FOUND_FILE_DAMAGED
+                                                                           : KRC_FOUND_NOTE,
                           "%zu extra bytes after the last entry: byte %zu of %s/%s", more,
                           f->file.len - more, v->log->place->folder, name);
     f->file.len -= more;

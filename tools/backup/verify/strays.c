@@ -1,0 +1,106 @@
+/*
+ * Finds stray copies of an archive's files, whose records a query engine would count twice.
+ *
+ * Other replays and other programs may share the directory.  So a file is a stray only if it has the
+ * extension and the size of a listed file, and its name does not say that it contains other records.
+ */
+#include "backup/verify/strays.h"
+
+#include "base/files.h"
+#include "base/findings/findings.h"
+#include "base/names.h"
+#include "base/vec.h"
+
+static int by_size(const void *left, const void *right)
+{
+    int64_t a = (*(const struct krc_manifest_file *const *)left)->size;
+    int64_t b = (*(const struct krc_manifest_file *const *)right)->size;
+    return (a > b) - (a < b);
+}
+
+static bool looks_like(const struct krc_entry *entry, const struct krc_manifest_file *file)
+{
+    const char *name = krc_last_part(entry->name), *own = krc_last_part(file->row.name);
+    const char *extension = strrchr(name, '.'), *own_extension = strrchr(own, '.');
+    struct krc_file_id id;
+    if (extension == NULL || own_extension == NULL || strcmp(extension, own_extension) != 0)
+        return false;
+    return krc_parse_any_file_name(name, &id) < 0 || !krc_is_topic_name(id.topic, strlen(id.topic)) ||
+           (strcmp(id.topic, file->row.topic) == 0 && id.partition == file->row.partition &&
+            id.history == file->row.history && id.first_offset == file->row.first_offset);
+}
+
+/* `files` are sorted by size.  Returns NULL if the entry is listed, or is no copy. */
+static const struct krc_manifest_file *
+original_of(const struct krc_entry *entry, const struct krc_manifest_file *const *files, size_t count)
+{
+    const struct krc_manifest_file *original = NULL;
+    size_t low = 0;
+    for (size_t high = count; low < high;)
+        if (files[(low + high) / 2]->size < entry->bytes)
+            low = (low + high) / 2 + 1;
+        else
+            high = (low + high) / 2;
+    for (; low < count && files[low]->size == entry->bytes; low++)
+        if (strcmp(files[low]->row.name, entry->name) == 0)
+            return NULL;
+        else if (original == NULL && looks_like(entry, files[low]))
+            original = files[low];
+    return original;
+}
+
+static int report_strays(const struct krc_manifest *m, const struct krc_manifest_file *const *files,
+                         size_t count, krc_findings *findings, krc_error *error)
+{
+    for (size_t i = 0; i < m->listing.count; i++) {
+        const struct krc_entry *entry = &m->listing.entries[i];
+        if (krc_has_prefix(entry->name, "_krc/") || krc_is_system_name(entry->name))
+            continue;
+        const struct krc_manifest_file *original = original_of(entry, files, count);
+        if (original != NULL)
+            KRC_TRY(krc_report(
+                findings, KRC_FOUND_MANIFEST_OUTDATED,
+                KRC_IN_PARTITION(original->row.topic, original->row.partition), error,
+                "%s/%s is not in the list of files, and looks like a copy of %s: a query of the "
+                "directory gets those records twice; move the copy away",
+                m->storage->location, entry->name, original->row.name));
+    }
+    return KRC_OK;
+}
+
+/* These files are named like the archive's own, but no commit has written them. */
+static int report_unknown_files(const struct krc_manifest *m, const struct krc_archive_checks *checks,
+                                krc_error *error)
+{
+    for (const struct krc_manifest_history *h = m->histories; h < m->histories + m->history_count; h++)
+        if (h->left_out[KRC_LEFT_UNKNOWN].count > 0 &&
+            checks->selects(checks->selection, h->topic, h->partition))
+            KRC_TRY(krc_report(checks->findings, KRC_FOUND_MANIFEST_OUTDATED,
+                               KRC_IN_PARTITION(h->topic, h->partition), error,
+                               "%s/%s is not in the list of files, but other programs read it as a "
+                               "part of the archive; move it away",
+                               m->storage->location, h->left_out[KRC_LEFT_UNKNOWN].first));
+    return KRC_OK;
+}
+
+int krc_verify_strays(const struct krc_manifest *m, const struct krc_archive_checks *checks,
+                      krc_error *error)
+{
+    size_t count = 0;
+    if (!m->is_whole)
+        return KRC_OK;
+    KRC_TRY(report_unknown_files(m, checks, error));
+    if (m->settings.has_segments)
+        return KRC_OK;
+    const struct krc_manifest_file **files = calloc(m->file_count + 1, sizeof *files);
+    if (files == NULL)
+        return krc_fail_nomem(error, m->file_count * sizeof *files);
+    for (const struct krc_manifest_file *f = m->files; f < m->files + m->file_count; f++)
+        if (f->storage == m->storage && f->state == KRC_ARCHIVED_PRESENT && f->size > 0 &&
+            checks->selects(checks->selection, f->row.topic, f->row.partition))
+            files[count++] = f;
+    krc_sort(files, count, sizeof *files, by_size);
+    int rc = report_strays(m, files, count, checks->findings, error);
+    free(files);
+    return rc;
+}
