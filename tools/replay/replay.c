@@ -352,10 +352,8 @@ static int prepare_and_work(struct krc_replay_run *run, krc_error *error)
         rc = krc_committer_store_cluster(&run->committer, error);
     if (rc >= 0)
         rc = take_guard_step(run, krc_file_guard_end, error);
-    if (rc >= 0) {
-        KRC_TRY(krc_output_checkpoint(&run->output, false, error));
-        return krc_shortfall_take(&run->shortfall, error);
-    }
+    if (rc >= 0)
+        return krc_output_checkpoint(&run->output, false, error);
     krc_error ignored; /* the other partitions must be readable; the first failure is reported */
     (void)!krc_output_checkpoint(&run->output, true, &ignored);
     krc_file_guard_note_failure(run->output.guard);
@@ -385,7 +383,7 @@ static int run_all(struct krc_replay_run *run, krc_error *error)
     krc_spellings_free(&run->spellings);
     krc_committer_free(&run->committer);
     krc_output_close(&run->output, rc < 0 && !stays);
-    return rc;
+    return rc < 0 ? rc : krc_shortfall_take(&run->shortfall, error);
 }
 
 static int check_and_run(struct krc_replay_run *run, krc_error *error)

@@ -101,6 +101,14 @@ def test_a_topic_is_missing_or_denied(brokers, denial):
     assert (raised.value.topic, raised.value.kind) == ("other", krc.Kind.END_INCOMPLETE)
 
 
+def test_an_incomplete_replay_without_records_keeps_its_start(brokers, tmp_path):
+    replay = "replay", *block(brokers), "--to", tmp_path / "out", "-o", "end"
+    command(*replay, status=3)
+    brokers.tell("mark t 0 7 1")
+    command(*replay)
+    assert len((tmp_path / "out/t-0.jsonl").read_text().splitlines()) == 11
+
+
 def test_a_replay_by_pattern_has_lost_a_topic(brokers, tmp_path):
     for topic in "t1", "t2", "t3":
         brokers.tell("create", topic, 1)
