@@ -13,8 +13,8 @@ from ._lists import monotonic
 from ._missing import Missing
 from ._native import lib
 from ._stats import Stats
-from ._types import EARLIEST, NO_END, Event, EventType, Progress, ReplayResult, until_time
-from ._window import announce_future, bound, is_time, window_starts
+from ._types import EARLIEST, NO_END, Event, EventType, Kind, Progress, ReplayResult, until_time
+from ._window import announce_future, bound, is_time, range_shortfalls, window_starts
 
 FORMATS = ("jsonl", "raw", "segment", "parquet")
 COMPRESSIONS = (None, "gzip", "zstd", "lz4", "none")
@@ -83,7 +83,7 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
     missing = Missing(takes_events=on_event is not None or findings is not None)
 
     def take_absent(event: Event) -> None:
-        if event.type is EventType.LOST:
+        if event.type is EventType.LOST or event.kind is Kind.WINDOW_UNPROVEN:
             missing.note_left_out(event)
         if on_event is not None:
             on_event(event)
@@ -115,6 +115,8 @@ def name_partitions(options: _native.ReplayOptions, properties: Properties, file
                 for (topic, partition), first in starts_of(source, topics, start, until, stop)]
         if rows and (absent := absent_partitions(source, topics, until, findings)) is not None:
             on_event(absent)
+        for shortfall in range_shortfalls(source, findings):
+            on_event(shortfall)
     options.partitions = (_native.ReplayPartition * len(rows))(*rows)
     options.partition_count = len(rows)
     return bool(rows)

@@ -1,15 +1,16 @@
 """The bounds of read() and replay(), which may be times."""
 
 import time
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from datetime import datetime, timedelta, timezone
 
 from . import _native
 from ._calls import Config, log, start_or_end, text, whole
 from ._consumer import Consumer
+from ._findings import Findings
 from ._handle import exclusive
 from ._native import lib
-from ._types import STORED, until_time
+from ._types import STORED, Event, Kind, until_time
 
 FUTURE_SECONDS = 10  # an earlier end is waited for in silence
 OFFSET_FOR_TIME = 4  # of enum krc_offset_kind
@@ -43,7 +44,7 @@ def announce_future(config: Config, until: int) -> None:
 def window_starts(
     consumer: Consumer, partitions: Sequence[tuple[str, int]], start: int, until: int
 ) -> list[int]:
-    """The start of each partition, whose topic must be loaded.  It may wait, and warn."""
+    """The start of each partition, whose topic must be loaded.  It may wait, and raise events."""
     if not is_time(start):
         return [start] * len(partitions)
     queries = (_native.OffsetQuery * len(partitions))(
@@ -57,3 +58,12 @@ def window_starts(
         if query.error.code < 0:
             raise consumer._config.failure_of(query.error)
     return [query.offset for query in queries]
+
+
+def range_shortfalls(source: Consumer, findings: Findings | None) -> Iterator[Event]:
+    """What window_starts() has found missing, for a consumer that does not read the range."""
+    while (event := source._next_event()) is not None:
+        if event.kind is Kind.WINDOW_UNPROVEN:
+            if findings is not None:
+                lib.krc_findings_add_event(findings._pointer, source._event)
+            yield event

@@ -115,15 +115,14 @@ static bool is_new_to_output(const struct krc_partition_writer *w)
 int krc_find_deleted_starts(struct krc_replay_run *run, krc_error *error)
 {
     struct krc_backup_window window = {0, KRC_KIND_WINDOW_UNPROVEN, krc_run_report, .arg = run};
-    int64_t start_ms = run->config->is_start_moving ? -1 : run->config->replay_start_ms;
+    int64_t start_ms = run->config->replay_start_ms;
     int rc = KRC_OK;
     for (size_t i = 0; rc >= 0 && start_ms >= 0 && i < run->options->partition_count; i++) {
         const struct krc_replay_partition *p = &run->options->partitions[i];
         const struct krc_log_place *at = krc_log_places_get(&run->places, p->topic, p->partition);
         window.until = p->until;
-        if (at != NULL && krc_until_is_time(p->until) &&
-            (rc = krc_judge_backup_start(&window, at, start_ms, p->start, error)) ==
-                KRC_OVERDUE_YES)
+        if (at != NULL && (rc = krc_judge_backup_start(&window, at, start_ms, p->start, error)) ==
+                              KRC_OVERDUE_YES)
             rc = krc_partition_map_add(&run->deleted_starts, p->topic, p->partition, i, error);
     }
     krc_backup_window_free(&window);
@@ -138,7 +137,9 @@ void krc_check_window_in_files(struct krc_partition_writer *w)
     w->tracker.source->ops->log_offsets(w->tracker.source, &log);
     bool is_deleted =
         krc_partition_map_find(&w->run->deleted_starts, w->place.topic, w->place.partition) != NULL;
-    if (is_new_to_output(w) && (is_deleted || w->start == log.log_end_offset))
+    if (is_new_to_output(w) && is_deleted && !krc_until_is_time(w->until))
+        report_deleted_start(w, w->start);
+    else if (is_new_to_output(w) && (is_deleted || w->start == log.log_end_offset))
         keep_doubted_start(w, is_deleted ? w->start : ENDED_BEFORE_START);
     report_doubted_start(w);
 }

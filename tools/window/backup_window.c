@@ -109,14 +109,15 @@ int krc_judge_backup_start(struct krc_backup_window *w, const struct krc_log_pla
 {
     if (offset == 0 || offset != place->log_start_offset)
         return KRC_OVERDUE_NO;
+    const struct krc_expired *pruned =
+        place->provider != NULL ? &krc_archived(place)->expired : NULL;
+    if (pruned != NULL && pruned->newest_ms > 0)
+        return pruned->newest_ms >= start_ms ? KRC_OVERDUE_YES : KRC_OVERDUE_NO;
     int rc = enter_backup(w, place, start_ms, error);
-    for (int i = 0; rc == 1 && i < KRC_NEAR_POINTS; i++) {
+    for (int i = 0; pruned != NULL && rc == 1 && i < KRC_NEAR_POINTS; i++) {
         const struct krc_point_log *log = log_in_point(&w->points[i], krc_archived(place)->history);
         if (log == NULL)
             continue;
-        const struct krc_expired *pruned = &krc_archived(place)->expired;
-        if (pruned->newest_ms > 0)
-            return pruned->newest_ms >= start_ms ? KRC_OVERDUE_YES : KRC_OVERDUE_NO;
         if (i == KRC_BEFORE_START && log->until >= offset)
             return KRC_OVERDUE_NO;
         const struct krc_topic_settings *settings = krc_point_settings(&w->points[i], log);

@@ -1,6 +1,7 @@
 /*
  * Decides whether deleted records may belong to a window.  Each step drops the partitions that it proves
- * sound: the log starts at 0, retention cannot have reached the window, or an older record is still there.
+ * sound: the log starts at 0, retention cannot have reached the window, an older record is still there, or
+ * the log is far from its limit of size.
  */
 #include "window/deleted_start.h"
 
@@ -11,9 +12,12 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "kafka/protocol/list_offsets.h"
+#include "kafka/records/batch.h"
 
 /* The window may be readable although its check is not, as when remote storage is down. */
 enum { START_STEP_MS = 4000 };
+enum { SIZE_MARGIN = 4 };     /* later records may be that much larger than the first ones */
+enum { STARTING_MS = 10000 }; /* so that "7 days ago" is within a retention of 7 days */
 
 struct start_check {
     struct krc_client *client;
@@ -38,18 +42,37 @@ static int end_step(struct start_check *c, int rc)
     return rc == KRC_E_NOMEM || rc == KRC_E_INTERRUPTED ? rc : KRC_OK;
 }
 
+static bool add_to_sample(const struct krc_partition_query *query,
+                          const struct krc_fetch_partition *p)
+{
+    struct krc_size_sample *sample = (struct krc_size_sample *)query->examiner;
+    struct krc_batch_view batch;
+    for (struct krc_bytes rest = p->records; krc_split_off_batch(&rest, &batch);) {
+        sample->bytes += batch.header.size;
+        sample->records += krc_greatest(batch.header.count, 1);
+    }
+    return sample->records > 0 || query->position >= p->high_watermark;
+}
+
 typedef bool start_proof_fn(struct krc_window_start *start,
                             const struct krc_partition_query *found);
 
-/* Looks up an offset in each partition.  Drops those that it proves sound, or that do not respond. */
-static int drop_proven(struct start_check *c, int64_t timestamp, start_proof_fn *proves)
+/* Sends this query for each partition.  Drops those that it proves sound, or that do not respond. */
+static int drop_proven(struct start_check *c, struct krc_partition_query query,
+                       start_proof_fn *proves)
 {
     int64_t deadline_ms = step_deadline(c);
     size_t kept = 0;
     int rc = KRC_OK;
     for (size_t i = 0; i < c->count; i++) {
-        c->queries[i] = (struct krc_partition_query){
-            KRC_QUERY_OFFSET, c->starts[i].topic, c->starts[i].partition, .timestamp = timestamp};
+        c->queries[i] = query;
+        c->queries[i].topic = c->starts[i].topic;
+        c->queries[i].partition = c->starts[i].partition;
+        if (query.type == KRC_QUERY_RECORDS) {
+            c->starts[i].sample = (struct krc_size_sample){.examiner.examine = add_to_sample};
+            c->queries[i].examiner = &c->starts[i].sample.examiner;
+            c->queries[i].position = c->starts[i].log_start;
+        }
         krc_query_ask(&c->client->cluster.queries, &c->queries[i]);
     }
     for (size_t i = 0; i < c->count; i++) {
@@ -102,10 +125,17 @@ static bool is_whole_log(struct krc_window_start *s, const struct krc_partition_
 }
 
 /* Judges a record with the window's first timestamp, just before the log start. */
+static enum krc_overdue judge_deleted(const struct krc_window_start *s,
+                                      struct krc_later_bytes later)
+{
+    return krc_retention_judge(&s->retention, s->time_ms, later, krc_now_ms() - STARTING_MS);
+}
+
 static bool is_within_retention(struct krc_window_start *s, const struct krc_partition_query *end)
 {
-    struct krc_later_bytes later = krc_bytes_of_offsets(&s->retention, end->offset - s->log_start);
-    return krc_retention_judge(&s->retention, s->time_ms, later, krc_now_ms()) == KRC_OVERDUE_NO;
+    s->log_end = end->offset;
+    return judge_deleted(s, krc_bytes_of_offsets(&s->retention, s->log_end - s->log_start)) ==
+           KRC_OVERDUE_NO;
 }
 
 /* The first offset may be a marker's, whose time says nothing about the records after it.  But then the
@@ -116,15 +146,51 @@ static bool has_older_record(struct krc_window_start *s, const struct krc_partit
            s->offset > krc_greatest(first->offset, s->log_start);
 }
 
+/* A broker only deletes by size if retention.bytes remain.  A consumer may not ask for a log's size. */
+static bool is_far_from_size_limit(struct krc_window_start *s,
+                                   const struct krc_partition_query *sampled)
+{
+    (void)sampled;
+    double bytes = (double)s->sample.bytes / (double)krc_greatest(s->sample.records, 1) *
+                   (double)(s->log_end - s->log_start);
+    int margin = s->sample.records >= s->log_end - s->log_start ? 1 : SIZE_MARGIN;
+    return bytes * margin < (double)s->retention.bytes;
+}
+
+/* Moves the starts that are in doubt only because of retention.bytes to the end, and samples those. */
+static int drop_small_logs(struct start_check *c)
+{
+    size_t others = 0;
+    for (struct krc_window_start *s = c->starts; s < c->starts + c->count; s++)
+        if (judge_deleted(s, (struct krc_later_bytes){0, 0}) != KRC_OVERDUE_NO) {
+            const struct krc_window_start other = *s;
+            *s = c->starts[others];
+            c->starts[others++] = other;
+        }
+    c->starts += others;
+    c->count -= others;
+    int rc = drop_proven(c, (struct krc_partition_query){.type = KRC_QUERY_RECORDS},
+                         is_far_from_size_limit);
+    c->starts -= others;
+    c->count += others;
+    return rc;
+}
+
+static struct krc_partition_query look_up(int64_t timestamp)
+{
+    return (struct krc_partition_query){KRC_QUERY_OFFSET, .timestamp = timestamp};
+}
+
 static int drop_sound_logs(struct start_check *c)
 {
     if (c->queries == NULL || c->topics == NULL)
         return krc_fail_nomem(&c->failure, c->count * sizeof *c->queries);
-    KRC_TRY(drop_proven(c, KRC_TIMESTAMP_EARLIEST, is_whole_log));
+    KRC_TRY(drop_proven(c, look_up(KRC_TIMESTAMP_EARLIEST), is_whole_log));
     if (c->count > 0)
         KRC_TRY(ask_retention(c));
-    KRC_TRY(drop_proven(c, KRC_TIMESTAMP_LATEST, is_within_retention));
-    return drop_proven(c, 0, has_older_record);
+    KRC_TRY(drop_proven(c, look_up(KRC_TIMESTAMP_LATEST), is_within_retention));
+    KRC_TRY(drop_proven(c, look_up(0), has_older_record));
+    return drop_small_logs(c);
 }
 
 struct krc_event krc_deleted_start_note(enum krc_kind kind, const char *topic, int32_t partition,

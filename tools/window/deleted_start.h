@@ -1,4 +1,4 @@
-/* Warns if retention may have deleted records of a window that starts at a time. */
+/* Reports if retention may have deleted records of a window that starts at a time. */
 #ifndef KRC_WINDOW_DELETED_START_H
 #define KRC_WINDOW_DELETED_START_H
 
@@ -11,8 +11,12 @@ struct krc_window_start {
     int64_t time_ms, offset; /* the start of the window, and the offset that was found for it */
     void *owner;
     /* The check uses the remaining fields. */
-    int64_t log_start;
+    int64_t log_start, log_end;
     struct krc_topic_retention retention;
+    struct krc_size_sample {
+        struct krc_records_examiner examiner; /* must be the first member */
+        int64_t bytes, records;
+    } sample;
 };
 
 /* Checks the partitions together, and overwrites the list.  `report` gets a note for each doubt.

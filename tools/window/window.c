@@ -23,6 +23,8 @@ static bool has_found_time(const struct krc_offset_query *q)
 static void tell_of_window(void *arg, const struct krc_event *note)
 {
     krc *handle = arg;
+    if (krc_event_kind(note) == KRC_KIND_WINDOW_UNPROVEN)
+        krc_shortfall_add(&handle->end.shortfall, note);
     if (handle->config->note == NULL && handle->config->findings != NULL)
         krc_findings_add_event(handle->config->findings, note);
     else if (handle->config->note != NULL)
@@ -185,7 +187,7 @@ static int find_start_in_archive(krc *handle, const struct krc_log_place *place,
     return rc;
 }
 
-/* A replay warns of deleted records by itself, unless it continues its output.  Without the topic's
+/* A replay reports deleted records by itself, unless it continues its output.  Without the topic's
  * settings, they get only a note, and only in the first partition. */
 static int check_starts_in_files(krc *handle, struct krc_offset_query *queries, size_t count,
                                  struct krc_backup_window *window, krc_error *error)
@@ -202,11 +204,11 @@ static int check_starts_in_files(krc *handle, struct krc_offset_query *queries, 
         KRC_TRY(krc_check_backup_end(window, place, q->timestamp_ms, error));
         int verdict = krc_judge_backup_start(window, place, q->timestamp_ms, q->offset, error);
         KRC_TRY(verdict);
-        bool warns = verdict == KRC_OVERDUE_YES && handle->config->replay_start_ms < 0;
+        bool is_short = verdict == KRC_OVERDUE_YES && handle->config->replay_start_ms < 0;
         const struct krc_event note =
-            krc_deleted_start_note(warns ? window->kind : KRC_KIND_REMARK, q->topic, q->partition,
-                                   q->offset, KRC_BACKUP_START_ADVICE);
-        if (warns || (verdict == KRC_OVERDUE_UNKNOWN && unknown++ == 0))
+            krc_deleted_start_note(is_short ? KRC_KIND_WINDOW_UNPROVEN : KRC_KIND_REMARK, q->topic,
+                                   q->partition, q->offset, KRC_BACKUP_START_ADVICE);
+        if (is_short || (verdict == KRC_OVERDUE_UNKNOWN && unknown++ == 0))
             tell_of_window(handle, &note);
     }
     return KRC_OK;

@@ -12,6 +12,7 @@ from processes import wait_until
 from workplace import DAY_MS, MINUTE_MS, expect_line
 
 REPARTITION = "app-nightly-KSTREAM-0-repartition"
+QUIET, BACKFILLS = "app-nightly-quiet", "app-nightly-backfills"
 TOPICS = {
     "app-nightly-orders": (3, f"retention.ms={7 * DAY_MS}"),  # the last partition is idle
     "app-nightly-prices": (
@@ -22,18 +23,25 @@ TOPICS = {
     ),
     "app-nightly-imports": (1, "retention.ms=-1"),
     REPARTITION: (1, "retention.ms=-1"),
+    QUIET: (2, f"retention.ms={7 * DAY_MS}", "retention.bytes=1000000"),
+    BACKFILLS: (1, "retention.ms=-1"),
 }
 ORDERS, PRICES, IMPORTS = list(TOPICS)[:3]
+PLAIN = "^app-nightly-(orders|prices|imports|quiet|backfills)$"
 
 # A consumer's ACLs suffice for {billing}, which is an application's properties file.
 JOBS = """\
-replay -q {billing} -t {three} --to {dir}/nightly --new-losses-only --strict
-replay -q {billing} -t {three} --to {dir}/nightly-lake --format parquet --partition-by day
-replay -q {billing} -t {three} --to {dir}/nightly-seen -g app-nightly-seen --commit
-replay -q {billing} -t {three} --to {dir}/nightly-member -g app-nightly-member --join
-read -q {billing} -t {three} -e -g app-nightly-audit --commit --strict
-read -q {billing} -t {three} -e --from-beginning --count
-read -q {billing} -t {three} -e
+replay -q {billing} -t {plain} --to {dir}/nightly --new-losses-only --strict
+replay -q {billing} -t {plain} --to {dir}/nightly-lake --format parquet --partition-by day
+replay -q {billing} -t {plain} --to {dir}/nightly-seen -g app-nightly-seen --commit
+replay -q {billing} -t {plain} --to {dir}/nightly-member -g app-nightly-member --join
+read -q {billing} -t {plain} -e -g app-nightly-audit --commit --strict
+read -q {billing} -t {plain} -e --from-beginning --count
+read -q {billing} -t {plain} -e
+read -q {billing} -t {plain} -e -o @-1d
+read -q {operator} -t {plain} -e -o @-7d --count
+replay -q {billing} -t {plain} --to {dir}/nightly-recent -o @-1d
+replay -q {operator} -t {plain} --to {dir}/nightly-week -o @-7d
 verify -q -d {dir}/nightly --strict
 prune -q {dir}/nightly-lake -t app-nightly-orders --before @-90d --execute {billing}
 prune -q {dir}/nightly-lake -t app-nightly-orders --before @-90d --missing-only --execute {billing}
@@ -48,13 +56,13 @@ report {operator} -t ^app-nightly --html {dir}/kafka.html
 
 
 @contextlib.contextmanager
-def importing_history(place):
+def importing_history(place, name, topic):
     """Keeps transactions going whose records are a month old, but which commit at once."""
-    producer, stop = place.begin_transaction("imports"), threading.Event()
+    producer, stop = place.begin_transaction(name), threading.Event()
 
     def work():
         while not stop.is_set():
-            place.send(IMPORTS, "h", age_ms=30 * DAY_MS, producer=producer)
+            place.send(topic, "h", age_ms=30 * DAY_MS, producer=producer)
             stop.wait(0.1)
             producer.commit_transaction()
             producer.begin_transaction()
@@ -97,7 +105,7 @@ def read_in_python(place):
     handler.emit = lambda record: said.append(record.getMessage())
     logging.getLogger("krc").addHandler(handler)
     properties = place.properties() | {"group.id": "app-billing", "enable.auto.commit": True}
-    rows = place.count_rows(krc.read(properties, ORDERS, PRICES, IMPORTS))
+    rows = place.count_rows(krc.read(properties, ORDERS, PRICES, IMPORTS, QUIET, BACKFILLS))
     logging.getLogger("krc").removeHandler(handler)
     same("krc.read", (True, []), (rows > 0, said))
 
@@ -107,10 +115,19 @@ def three_nights_are_silent(place):
         place.helper("create", name, *settings)
     place.send(ORDERS, "abc", age_ms=30 * DAY_MS)
     wait_until("retention", lambda: place.offset("start", ORDERS) == 3)
+    for partition in 0, 1:
+        place.send(QUIET, "abc", partition, 30 * DAY_MS)
+        wait_until("retention", lambda p=partition: place.offset("start", QUIET, p) == 3)
+    place.send(QUIET, "abc")  # the other partition stays empty
     standby = Broker(f"{place.folder}/standby")
     standby.node.format[standby.node.format.index("-t") + 1] = "c3RhbmRieS1vZi1qb2JzLg"
-    words = {"three": "^app-nightly-(orders|prices|imports)$", "standby": standby.bootstrap}
-    with standby, importing_history(place):
+    words = {"plain": PLAIN, "standby": standby.bootstrap}
+    with (
+        standby,
+        importing_history(place, "imports", IMPORTS),
+        importing_history(place, "backfill-a", BACKFILLS),
+        importing_history(place, "backfill-b", BACKFILLS),
+    ):
         for night in range(3):
             pass_a_day(place)
             slow = place.begin_transaction("slow")

@@ -9,7 +9,7 @@ import time
 import krc
 import krc.sql
 from common import same
-from confluent_kafka import Consumer
+from confluent_kafka import Consumer, Producer
 from processes import PATIENCE, wait_until
 from workplace import DAY_MS, expect_line
 
@@ -63,6 +63,8 @@ def a_backfill_is_running(place):
     place.send("app-backfill", "t", age_ms=3 * DAY_MS, producer=producer)
     place.send("app-backfill", "a", age_ms=3 * DAY_MS)
     expect_line(place.run("read {app} -t app-backfill -q -e"), 0)
+    listed = place.run("txns {app} -t app-backfill -J").expect(0).out.splitlines()
+    same("the backfill's state", "open", json.loads(listed[0])["state"])
     limits = "-Xtransaction.stuck.ms=0 -Xwindow.wait.ms=500"
     expect_line(place.run(f"read {{app}} -t app-backfill -q -e {limits}"), 3, "has not ended")
     place.end_transaction(producer, "app-backfill")
@@ -86,6 +88,7 @@ def a_transaction_is_stuck(place):
         "read {app} -e --timeout-ms 900",
         "read {app} -e --tail 3",
         "read {app} -p 0 --until 30",
+        "read {app} -e --count",
     ):
         expect_line(place.run(f"{job} -t app-stuck -q -Xtransaction.stuck.ms=1000"), 3, cause)
     for until in krc.PRESENT_END, 30:
@@ -94,6 +97,8 @@ def a_transaction_is_stuck(place):
         table = krc.read(properties, "app-stuck", until=until, allow_loss=True, findings=findings)
         same(f"rows until {until}", 10, place.count_rows(table))
         same(f"findings until {until}", [("end-not-reached", "app-stuck")], warnings_of(findings))
+    compare = "compare {app} -t app-stuck -q --to-log-dir {dir}/stuck -Xtransaction.stuck.ms=1000"
+    place.run(compare).expect(3).expect_word(cause)
     expect_line(place.run("backup {operator} -t app-stuck -q --to {dir}/stuck-backup"), 0)
     for flags in "-p 0 --until 10", "-e --isolation-level read_uncommitted":
         expect_line(place.run(f"read {{app}} -t app-stuck -q {flags}"), 0)
@@ -115,6 +120,21 @@ def a_pattern_has_lost_an_acl(place):
     for job in jobs:
         expect_line(place.run(f"{job} -t ^lake-"), 3, "lake-b: ", "such as ^(lake-a)$")
         expect_line(place.run(f"{job} -t ^lake-[ac]"), 0)
+
+
+def an_added_partition_has_lost_records(place):
+    place.helper("create", "app-grown", 1)
+    place.send("app-grown", "abc")
+    replay = "replay {app} -q -t app-grown --new-losses-only --to {dir}/grown"
+    jobs = replay, replay + "-member -g app-grown --join"
+    for job in jobs:
+        expect_line(place.run(job), 0)
+    place.helper("grow", "app-grown", 2)
+    place.send("app-grown", "a" * 10, 1, producer=Producer(place.settings))
+    place.helper("trim", "app-grown", 1, 6)
+    for job in jobs:
+        place.run(job).expect(3).expect_word("app-grown-1: ").expect_word("offsets 0 to 5")
+        expect_line(place.run(job), 0)
 
 
 def a_replay_cannot_commit(place):
@@ -168,6 +188,7 @@ PARTS = (
     a_backfill_is_running,
     a_transaction_is_stuck,
     a_pattern_has_lost_an_acl,
+    an_added_partition_has_lost_records,
     a_replay_cannot_commit,
     a_reset_covers_a_part,
     only_a_marker_has_expired,

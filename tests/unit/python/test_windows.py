@@ -1,4 +1,4 @@
-"""Consecutive windows of time add up to the log, or a run has warned."""
+"""Consecutive windows of time add up to the log, or a run has failed."""
 
 import contextlib
 import itertools
@@ -11,6 +11,7 @@ import time
 from datetime import datetime, timedelta, timezone
 
 import krc
+import krc._read
 import pytest
 from logs import BUILD, KRC
 from logs import krc as command
@@ -61,7 +62,7 @@ class Topic:
         if way == "krc.replay":
             has_warned = replay_in_python(properties, start, until, to, meanwhile)
             return offsets_in(to), has_warned
-        words = [KRC, way, "-tt", "--strict", f"-o@{start}", f"--until=@{until}"]
+        words = [KRC, way, "-tt", f"-o@{start}", f"--until=@{until}"]
         words += [f"-X{name}={value}" for name, value in properties.items()]
         words += ["-f%o "] if way == "read" else ["--to", to]
         pipes = dict.fromkeys(("stdout", "stderr"), subprocess.PIPE)
@@ -99,7 +100,8 @@ def replay_in_python(properties, start, until, to, meanwhile):
         return True
     finally:
         logger.removeFilter(watch)
-    return any(finding.name == "window-unproven" for finding in findings)
+    assert findings.verdict() == 0
+    return False
 
 
 @pytest.fixture
@@ -143,7 +145,7 @@ def test_a_transaction_that_stays_open_fails_the_run(t):
 
 
 @pytest.mark.parametrize("way", WAYS)
-def test_deleted_records_are_a_warning_only_if_they_may_belong_to_the_window(t, way, tmp_path):
+def test_deleted_records_fail_a_run_only_if_they_may_belong_to_the_window(t, way, tmp_path):
     for ms in range(4):
         t.produce(T0 + ms)
     assert t.export(way, T0, T0 + 2, to=tmp_path / "begun") == ([0, 1], False)
@@ -151,7 +153,7 @@ def test_deleted_records_are_a_warning_only_if_they_may_belong_to_the_window(t, 
     assert t.export(way, T0, T0 + 9) == ([2, 3], True)
     assert t.export(way, T0 + 3, T0 + 9) == ([3], False)
     assert t.export(way, T0, T0 + 9, to=tmp_path / "begun")[1] == (way == "read")
-    for ms, size in (200 * HOUR, -1), (-1, -1), (200 * HOUR, 1000):
+    for ms, size in (200 * HOUR, -1), (-1, -1), (200 * HOUR, 100):
         t.retain(ms, size)
         assert t.export(way, T0, T0 + 9) == ([2, 3], size > 0)
     t.tell("deny DescribeConfigs t")
@@ -163,11 +165,12 @@ def test_deleted_records_are_a_warning_only_if_they_may_belong_to_the_window(t, 
 def test_a_size_limit_counts_only_if_the_log_may_have_reached_it(t, way):
     for ms in range(4):
         t.produce(T0 + ms)
-    t.tell("set t max.message.bytes 500")
     for log_start, policy, hours, size, warns in (
-        (2, "delete", 200, 1001, False),
-        (2, "delete", 200, 1000, True),
-        (2, "compact,delete", 200, 1001, True),
+        (2, "delete", 200, 1 << 30, False),
+        (2, "delete", 200, 141, False),
+        (2, "delete", 200, 140, True),
+        (2, "compact,delete", 200, 141, False),
+        (2, "compact,delete", 200, 140, True),
         (2, "compact", 1, 1, False),
         (4, "compact,delete", 200, 1, False),
         (4, "delete", 1, 1001, True),
@@ -176,6 +179,57 @@ def test_a_size_limit_counts_only_if_the_log_may_have_reached_it(t, way):
         t.tell("set t cleanup.policy", policy)
         t.retain(hours * HOUR, size)
         assert t.export(way, T0, T0 + 9) == ([*range(log_start, 4)], warns)
+
+
+@pytest.mark.parametrize("size", [-1, 1 << 20])
+def test_a_quiet_trimmed_topic_has_the_whole_time_of_its_retention(t, size):
+    t.produce(T0)
+    t.tell("trim t 0 1")
+    t.produce(int(time.time() * 1000))
+    t.retain(HOUR, size)
+    assert command("read", "-qett", "-b", t.address, "-o@-1h").stderr == b""
+    command("read", "-qett", "-b", t.address, "-o@-61m", status=3)
+
+
+def test_krc_read_fails_if_the_start_is_gone(t):
+    for ms in range(4):
+        t.produce(T0 + ms)
+    t.tell("trim t 0 2")
+
+    def read(**how):
+        properties = {"bootstrap.servers": t.address}
+        reading = krc._read.Reading(krc.read(properties, "t", start=moment(T0), **how))
+        while reading.fill():
+            pass
+        return reading.range.accounts["t", 0].delivered
+
+    with pytest.raises(krc.errors.IncompleteError, match="before offset 2 were deleted"):
+        read()
+    assert read(allow_loss=True) == 2
+
+
+@pytest.mark.parametrize("way", ["read", "replay", "krc.replay"])
+@pytest.mark.parametrize("form", ["segment", "jsonl"])
+@pytest.mark.parametrize("has_end", [False, True])
+def test_a_prune_has_deleted_the_start(t, way, form, has_end, tmp_path):
+    def export(start, status):
+        to = next(t.outputs)
+        if way == "krc.replay":
+            failure = pytest.raises(krc.errors.IncompleteError, match="were deleted")
+            with failure if status else contextlib.nullcontext():
+                end = {"until": moment(T0 + 3 * HOUR)} if has_end else {}
+                krc.replay({"log.dirs": archive}, "t", to=to, start=moment(start), **end)
+            return
+        more = [f"--until=@{T0 + 3 * HOUR}"] * has_end + ["--to", to] * (way == "replay")
+        command(way, "-qd", archive, f"-o@{start}", *more, status=status)
+
+    archive = str(tmp_path / "archive")
+    for hour in range(4):
+        t.produce(T0 + hour * HOUR)
+    command("replay", "-tt", "-b", t.address, "--to", archive, "--format", form, "--rotate=1")
+    command("prune", archive, f"--before=@{T0 + HOUR + 1}", "--execute", "--force")
+    export(T0 + HOUR, 3)
+    export(T0 + HOUR + 1, 0)
 
 
 @pytest.mark.parametrize("way", ["read", "replay"])
