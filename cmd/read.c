@@ -193,8 +193,6 @@ static int poll(struct reading *r, int timeout_ms, krc_batch **batch)
 {
     int rc = krc_poll(r->krc, timeout_ms, batch);
     report_events(r);
-    if (r->watches_file && rc >= 0)
-        r->watches_file = !read_explain_group_of_file(r, false);
     if (r->watches_group && rc >= 0)
         r->watches_group = !read_explain_empty_group(r);
     return rc == KRC_E_INTERRUPTED ? 0 : rc;
@@ -279,7 +277,8 @@ static int read_records(struct reading *r, krc_error *error)
             if (rc == KRC_E_NOMEM)
                 return rc;
             r->failed |= rc != KRC_E_INCOMPLETE;
-            r->was_refused |= rc == KRC_E_REFUSED;
+            r->was_refused |=
+                rc == KRC_E_REFUSED || rc == KRC_E_MISMATCH || is_denial(r, rc, error);
             krc_findings_add_error(cmd_findings(), error);
             if (is_denial(r, rc, error))
                 return KRC_OK;
@@ -433,12 +432,10 @@ static void mention_later_history(const struct reading *r)
 static int end(struct reading *r, krc_error *error)
 {
     mention_later_history(r);
-    if (r->watches_file)
-        read_explain_group_of_file(r, true);
     int rc = acknowledge_rest(r, error);
     if (rc == KRC_OK && r->options->latest_per_key)
         rc = read_print_latest(r, error);
-    if (rc == KRC_OK && r->options->output == READ_DIGEST)
+    if (rc == KRC_OK && r->options->output == READ_DIGEST && !r->was_refused)
         rc = read_print_digests(r, error);
     if (rc == KRC_OK && r->options->output == READ_COUNT && !r->was_refused)
         rc = read_print_count(r, error);
@@ -490,7 +487,6 @@ int read_all(void *arg)
             strtoll(krc_config_get(source->config, "auto.commit.interval.ms"), NULL, 10),
     };
     r.watches_start = source->from.kind == CMD_OFFSET;
-    r.watches_file = read_starts_at_group_of_file(options);
     r.watches_group = r.is_group_store && source->from.kind == CMD_STORED;
     r.last_data_ms = cmd_clock_ms();
     r.commit_at_ms = r.last_data_ms + r.commit_interval_ms;

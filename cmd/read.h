@@ -27,7 +27,6 @@ struct read_options {
     bool counts; /* --count, which replaces any other output of records */
     enum krc_json_encoding encoding;
     bool has_short_json; /* -J, as kcat spells it */
-    bool has_start;      /* a flag sets the start offset */
     bool unbuffered;
     bool shows_offsets; /* print the offsets when reading ends */
     bool commits, joins;
@@ -68,7 +67,7 @@ struct reading {
     bool watches_for_late;
     int csv_changes;  /* the krc_csv_changes that were reported */
     bool failed;      /* an error was reported: exit status 1 */
-    bool was_refused; /* a permission is missing, so a count would be wrong */
+    bool was_refused; /* reading was refused, so a count or a digest would be wrong */
     bool is_misused;  /* the error is in the flags: exit status 2 */
 
     /* Reading has stopped in partition `at`, because -c was reached or a record could not be
@@ -88,8 +87,6 @@ struct reading {
     bool watches_start;    /* the start is -o N, and was not yet found beyond a log end */
     bool watches_group;    /* it is not yet known whether the group has any offset to start at */
     size_t without_commit; /* how many leading `parts` have no committed offset */
-    bool watches_file;     /* a file's group.id chooses the start, which is not reported yet */
-    size_t located;        /* how many leading `parts` know their start */
     /* The deadline of a query that is made only to print a hint, or 0 if no such query is in
      * progress. */
     int64_t hint_deadline_ms;
@@ -127,9 +124,6 @@ bool read_explain_binary(const char *topic, struct krc_bytes value);
 
 /* Hints about the start offset, in read_start.c. */
 void read_explain_start(const struct read_options *options, size_t partitions);
-bool read_starts_at_group_of_file(const struct read_options *options);
-/* Warns if that group skips records.  Unless `is_last`, it returns false while a start is unknown. */
-bool read_explain_group_of_file(struct reading *r, bool is_last);
 void read_explain_shortfall(const struct cmd_offset_spec *from, const struct cmd_account *accounts,
                             size_t count);
 

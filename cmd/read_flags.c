@@ -39,9 +39,6 @@ static int set_format(void *target, const struct cmd_flag *flag, const char *typ
     *format = (struct cmd_format){.says_null = format->says_null};
     if (!cmd_format_parse(format, value, &reason))
         return cmd_usage("%s \"%s\": %s", typed, value, reason);
-    if (strcmp(value, "json") == 0 || strcmp(value, "jsonl") == 0) /* as krc replay takes it */
-        cmd_say("warning: %s %s prints the word \"%s\" for each record; for JSON lines, use -J",
-                typed, value, value);
     return set_output(target, flag, typed, value);
 }
 
@@ -113,9 +110,9 @@ static int check_offsets(struct read_options *options, bool is_cluster)
     const krc_config *config = options->source.config;
     bool has_store = krc_config_get(config, "offset.store.file") != NULL;
     bool has_group = krc_config_get(config, "group.id") != NULL;
-    if ((options->joins || options->commits) && (!is_cluster || !has_group))
-        return cmd_usage("read: --%s needs a cluster's group: name both with -b and -g",
-                         options->joins ? "join" : "commit");
+    if ((options->joins || options->commits || (config->group_commit && has_group)) &&
+        cmd_source_check_group(&options->source, "read", options->joins) != CMD_DONE)
+        return CMD_USAGE;
     if (options->source.auto_commit == CMD_AUTO_COMMIT_GIVEN && !options->joins &&
         !options->commits)
         return cmd_refuse_auto_commit();
@@ -126,18 +123,17 @@ static int check_offsets(struct read_options *options, bool is_cluster)
                      : CMD_DONE;
     if (status != CMD_DONE)
         return status;
-    if (options->joins && config->against_commits != NULL)
-        cmd_say("warning: --join commits what it prints, despite %s; to leave the group where it "
-                "is, use -g without --join",
-                config->against_commits);
     if (!has_store && !is_cluster && has_group)
         return cmd_usage("read: -g needs a cluster or an offset store: name it with --store");
     if (!has_store && !has_group && options->source.from.kind == CMD_STORED)
         return cmd_usage("read: -o stored needs an offset store: name it with --store%s",
                          is_cluster ? ", or a group with -g" : "");
-    options->has_start = options->source.from.kind != CMD_NOT_GIVEN;
-    if ((has_store || has_group) && !options->has_start)
+    if ((has_store || has_group) && options->source.from.kind == CMD_NOT_GIVEN)
         options->source.from.kind = CMD_STORED;
+    if (options->source.from.kind == CMD_NOT_GIVEN && krc_config_skips_existing(config))
+        return cmd_usage("read: auto.offset.reset=%s chooses the start only with a group or a "
+                         "store: name the start with -o",
+                         krc_config_get(config, "auto.offset.reset"));
     return options->commits ? cmd_configure(options->source.config, "commit.to.group", "true")
                             : CMD_DONE;
 }
@@ -150,8 +146,25 @@ static int announce_start(const struct cmd_source *source)
     return cmd_configure(source->config, "archive.start.ms", text);
 }
 
+/* Other tools, and krc replay, take the name of a format, or a template with braces. */
+static int check_format(const char *text)
+{
+    static const char name_characters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-";
+    bool is_name = strlen(text) > 2 && text[strspn(text, name_characters)] == '\0';
+    if (!is_name && (strchr(text, '%') != NULL || strchr(text, '{') == NULL))
+        return CMD_DONE;
+    return cmd_usage("read: -f (--format) would print the text \"%s\" for each record; %s", text,
+                     cmd_is_listed("json|jsonl", text) ? "for JSON lines, use -J"
+                     : strcasecmp(text, "csv") == 0    ? "for CSV, use --csv"
+                     : cmd_is_listed("parquet|segment", text)
+                         ? "for such files, use krc replay --to DIR --format"
+                         : "use -J, --csv, or fields such as -f '%k\\t%s\\n'");
+}
+
 static int check_output(struct read_options *options)
 {
+    if (options->output == READ_FORMAT && check_format(options->format_text) != CMD_DONE)
+        return CMD_USAGE;
     if (options->encoding != KRC_JSON_TEXT && options->output != READ_JSON)
         return cmd_usage("read: --encoding needs --json");
     if (options->shows_offsets && (options->counts || options->output == READ_CSV))

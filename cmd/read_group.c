@@ -13,8 +13,7 @@
 static bool is_inspection(const struct read_options *options)
 {
     return options->counts || options->shows_offsets || options->latest_per_key ||
-           options->output == READ_DIGEST ||
-           krc_config_is_from_file(options->source.config, "group.id");
+           options->output == READ_DIGEST;
 }
 
 /* Reading does not need the coordinator, so a failure is left for the first commit to report. */

@@ -10,22 +10,6 @@
 #include "cmd/common/verdict.h"
 #include "cmd/read.h"
 
-/* Other tools, and krc replay, take the name of a format, or a template with braces. */
-static void explain_format(const char *text)
-{
-    static const char name_characters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-";
-    bool is_name = strlen(text) > 2 && text[strspn(text, name_characters)] == '\0';
-    if (cmd_is_listed("json|jsonl", text)) /* the flag has warned */
-        return;
-    if (is_name || (strchr(text, '%') == NULL && strchr(text, '{') != NULL))
-        CMD_FIND(NOTE, KRC_NOWHERE, "-f (--format) prints the text \"%s\" for each record; %s",
-                 text,
-                 strcasecmp(text, "csv") == 0 ? "for CSV, use --csv"
-                 : cmd_is_listed("parquet|segment", text)
-                     ? "for such files, use krc replay --to DIR --format"
-                     : "use -J, --csv, or fields such as -f '%k\\t%s\\n'");
-}
-
 /* As rpk's %k{hex} and %h{%k=%v}. */
 static void explain_modifier(const char *text)
 {
@@ -80,10 +64,8 @@ void read_explain_output(const struct read_options *options)
     enum read_output output = options->output;
     if (output == READ_DELIMITED)
         return;
-    if (output == READ_FORMAT) {
-        explain_format(options->format_text);
+    if (output == READ_FORMAT)
         explain_modifier(options->format_text);
-    }
     if (output == READ_JSON)
         explain_json_fields(options);
     if (output == READ_CSV && !options->joins)

@@ -2,10 +2,8 @@
  * Says where krc read starts, if its command line suggests another place.
  */
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "cmd/common/times.h"
 #include "cmd/common/verdict.h"
 #include "cmd/read.h"
 
@@ -45,72 +43,6 @@ static void explain_new_group(const krc_config *config)
     krc_store_close(store);
 }
 
-bool read_starts_at_group_of_file(const struct read_options *options)
-{
-    const krc_config *config = options->source.config;
-    return options->source.from.kind == CMD_STORED && *config->store_file == '\0' &&
-           !options->has_start && !options->commits && !options->joins &&
-           krc_config_is_from_file(config, "group.id");
-}
-
-/* Returns -1 until the start is known. */
-static int64_t start_of(const struct reading *r, size_t i)
-{
-    struct krc_position p;
-    if (krc_position(r->krc, r->parts[i].topic, r->parts[i].partition, &p) < 0 || p.position < 0)
-        return -1;
-    return p.read.from;
-}
-
-/* If the brokers do not answer, it assumes that records are skipped. */
-static bool skips_records(struct reading *r)
-{
-    struct krc_offset_query *starts = calloc(r->count + 1, sizeof *starts);
-    if (starts == NULL)
-        return true;
-    bool is_late = false;
-    for (size_t i = 0; i < r->count; i++) {
-        starts[i] = (struct krc_offset_query){r->parts[i].topic, r->parts[i].partition,
-                                              .kind = KRC_LOG_START_OFFSET};
-        is_late |= start_of(r, i) > 0;
-    }
-    int64_t began_ms = cmd_clock_ms();
-    r->hint_deadline_ms = began_ms + READ_HINT_QUERY_MS;
-    bool skips = is_late && krc_list_offsets(r->krc, starts, r->count, NULL) < 0;
-    r->hint_deadline_ms = 0;
-    r->last_data_ms += cmd_clock_ms() - began_ms;
-    for (size_t i = 0; is_late && i < r->count; i++)
-        skips |= start_of(r, i) > starts[i].offset;
-    free(starts);
-    return skips;
-}
-
-bool read_explain_group_of_file(struct reading *r, bool is_last)
-{
-    const char *group = r->options->source.config->group_id;
-    while (r->located < r->count && start_of(r, r->located) >= 0)
-        r->located++;
-    if (r->located < r->count && !is_last)
-        return false;
-    krc_tell(cmd_findings(), skips_records(r) ? KRC_FOUND_WARNING : KRC_FOUND_NOTE,
-             KRC_IN_GROUP(group),
-             "starting at the committed offsets of group \"%s\", because a properties file sets "
-             "group.id; to read all records, add --from-beginning",
-             group);
-    return true;
-}
-
-/* A file may be an application's, whose policy was never meant for this command. */
-static void explain_unused_policy(const krc_config *config)
-{
-    const char *policy = krc_config_get(config, "auto.offset.reset");
-    bool is_of_file = krc_config_is_from_file(config, "auto.offset.reset");
-    krc_tell(cmd_findings(), is_of_file ? KRC_FOUND_NOTE : KRC_FOUND_WARNING, KRC_NOWHERE,
-             "starting at the earliest offset, because auto.offset.reset=%s chooses the start only "
-             "with a group or a store; to start later, use %s",
-             policy, strchr(policy, ':') == NULL ? "-o latest" : "-o @TIME");
-}
-
 static void explain_each_partition(const struct cmd_offset_spec *from, size_t partitions)
 {
     if (partitions > 1)
@@ -141,10 +73,6 @@ void read_explain_start(const struct read_options *options, size_t partitions)
         explain_tail(&options->source, partitions);
     else if (options->source.from.kind == CMD_BEFORE_END && options->source.max_messages > 0)
         explain_each_partition(&options->source.from, partitions);
-    else if (options->has_start || options->commits)
-        return;
-    else if (!is_stored && krc_config_skips_existing(config))
-        explain_unused_policy(config);
 }
 
 bool read_explain_late(const struct cmd_source *source, struct read_tally *tally,

@@ -34,11 +34,11 @@ struct arguments {
     struct replay_accounts accounts;
     bool with_groups;
     int64_t jobs;
-    int64_t period_ms; /* of --rotate; 0: none */
-    bool commits;      /* to the group, too */
-    bool reported;     /* the error that krc_replay returns was reported */
-    bool has_written;  /* any record, in this run */
-    bool gave_up;      /* no data for --timeout-ms */
+    int64_t period_ms;  /* of --rotate; 0: none */
+    bool commits;       /* to the group, too */
+    bool reported;      /* the error that krc_replay returns was reported */
+    bool commit_failed; /* the group has not taken the offsets of --commit */
+    bool gave_up;       /* no data for --timeout-ms */
     int64_t last_data_ms;
 };
 
@@ -48,7 +48,6 @@ static void on_progress(void *arg, const struct krc_replay_progress *progress)
 {
     struct arguments *arguments = arg;
     arguments->last_data_ms = cmd_clock_ms();
-    arguments->has_written |= progress->records > 0;
     cmd_progress_show(&arguments->progress, progress);
 }
 
@@ -59,9 +58,10 @@ static void on_caught_up(void *arg, bool is_caught_up)
 
 static void on_event(void *arg, const struct krc_event *event)
 {
-    const struct cmd_source *source = &((struct arguments *)arg)->source;
-    cmd_report_caught_up(&source->messages, event);
-    cmd_explain_waiting(source, event);
+    struct arguments *arguments = arg;
+    cmd_report_caught_up(&arguments->source.messages, event);
+    cmd_explain_waiting(&arguments->source, event);
+    arguments->commit_failed |= krc_event_kind(event) == KRC_KIND_COMMIT_FAILED;
 }
 
 static void on_failure(void *arg, const krc_error *error)
@@ -136,7 +136,7 @@ static int run(struct arguments *arguments, krc_error *error)
     return rc < 0 ? rc : KRC_OK;
 }
 
-/* Fails if the end was not reached, although nothing is lost. */
+/* Fails if the job is not done, although nothing is lost.  A follower or a member commits again. */
 static int check_end(const struct arguments *arguments, krc_error *error)
 {
     if (arguments->gave_up)
@@ -146,6 +146,10 @@ static int check_end(const struct arguments *arguments, krc_error *error)
                          (long long)arguments->source.timeout_ms);
     if (cmd_stop_asked())
         return cmd_error(error, KRC_E_STATE, "interrupted: run the same command again to continue");
+    if (arguments->commit_failed && !arguments->options.follow && !arguments->options.join)
+        return cmd_error(error, KRC_E_STATE,
+                         "the records are written, but --commit has failed: remove the cause, and "
+                         "run the same command again");
     return KRC_OK;
 }
 
@@ -212,8 +216,6 @@ static int replay_all(void *arg)
         status = arguments->reported
                      ? CMD_FAILED
                      : cmd_fail_in_time(&arguments->source, arguments->gave_up, &error);
-    else if (handle != NULL && !arguments->has_written)
-        replay_explain_passed_end(&arguments->source, handle, &arguments->accounts);
     cmd_explain_no_match(arguments->source.config, arguments->accounts.rows,
                          arguments->accounts.count);
     if (replay_accounts_finish(&arguments->accounts, &arguments->source.messages, &error) < 0)
@@ -270,7 +272,8 @@ static int set_rotation(void *target, const struct cmd_flag *flag, const char *t
             typed, value);
     if ((ms > 0 && ms != arguments->period_ms) ||
         (bytes > 0 && bytes != arguments->options.rotate_bytes))
-        cmd_say("warning: %s %s overrides an earlier %s", typed, value, typed);
+        return cmd_usage("%s %s contradicts an earlier %s: give at most one size and one time",
+                         typed, value, typed);
     return CMD_DONE;
 }
 
@@ -340,7 +343,7 @@ static const struct cmd_flag flags[] = {
     {0, "partition-by", "day|hour",
      "write each record into DIR/TOPIC/dt=YYYY-MM-DD/hour=HH/ of its own timestamp (UTC)",
      .set = cmd_set_property, AT(source.config), .property = "partition.by",
-     .repeat = CMD_REPEAT_WARNS},
+     .repeat = CMD_REPEAT_REFUSED},
     {0, "time-field", "value.NAME...",
      "choose the directory of --partition-by by a time in the decoded value, or in the value as "
      "JSON",
@@ -393,43 +396,21 @@ static int check_group(struct arguments *arguments)
 {
     const struct krc_replay_options *options = &arguments->options;
     struct cmd_source *source = &arguments->source;
-    bool has_group =
-        cmd_source_is_cluster(source) && krc_config_get(source->config, "group.id") != NULL;
-    if ((options->join || arguments->commits) && !has_group)
-        return cmd_usage("replay: --%s needs a cluster's group: name both with -b and -g",
-                         options->join ? "join" : "commit");
+    if ((options->join || arguments->commits) &&
+        cmd_source_check_group(source, "replay", options->join) != CMD_DONE)
+        return CMD_USAGE;
     if (arguments->with_groups &&
         (options->format != KRC_REPLAY_SEGMENT || !cmd_source_is_cluster(source)))
         return cmd_usage("replay: --with-groups needs --format segment, and a cluster (-b)");
+    if (arguments->with_groups && krc_config_skips_existing(source->config))
+        return cmd_usage("replay: auto.offset.reset=%s would leave existing records out of the "
+                         "backup: leave it out",
+                         krc_config_get(source->config, "auto.offset.reset"));
     if (options->join && arguments->commits)
         return cmd_usage("replay: --join commits to the group: leave out --commit");
-    if (options->join && source->config->against_commits != NULL)
-        cmd_say("warning: --join commits what it writes, despite %s; to leave the group where it "
-                "is, give the replay a group of its own",
-                source->config->against_commits);
     if (options->join)
         return cmd_source_check_join(source, "replay", "reads partitions to their end");
     return arguments->commits ? cmd_configure(source->config, "commit.to.group", "true") : CMD_DONE;
-}
-
-/* An application's properties often have a policy that skips records. */
-static int check_reset_policy(const struct arguments *arguments)
-{
-    const struct cmd_source *source = &arguments->source;
-    const char *policy = krc_config_get(source->config, "auto.offset.reset");
-    if (!krc_config_skips_existing(source->config))
-        return CMD_DONE;
-    bool is_latest = strchr(policy, ':') == NULL; /* else it has a duration */
-    if (arguments->with_groups)
-        return cmd_usage("replay: auto.offset.reset=%s would leave existing records out of the "
-                         "backup: add --auto-offset-reset nearest",
-                         policy);
-    if (source->from.kind == CMD_NOT_GIVEN || source->from.kind == CMD_STORED)
-        cmd_say(
-            "warning: auto.offset.reset=%s leaves out the %s records of each partition that has no "
-            "offset yet; to get them, add --auto-offset-reset nearest, and use a new output%s",
-            policy, is_latest ? "existing" : "older", arguments->options.join ? " and group" : "");
-    return CMD_DONE;
 }
 
 /* The options take whole hours, and a property takes other periods. */
@@ -442,8 +423,11 @@ static int configure_period(struct arguments *arguments)
         return CMD_DONE;
     long long set_ms =
         strtoll(krc_config_get(arguments->source.config, "rotate.interval.ms"), NULL, 10);
-    if (set_ms != 0 && set_ms != ms)
-        cmd_say("warning: --rotate overrides rotate.interval.ms=%lld", set_ms);
+    if (set_ms != 0 && set_ms != ms &&
+        !krc_config_is_from_file(arguments->source.config, "rotate.interval.ms"))
+        return cmd_usage(
+            "replay: --rotate contradicts -X rotate.interval.ms=%lld: leave out one of them",
+            set_ms);
     arguments->options.rotate_hours = is_hours ? (int)(ms / HOUR_MS) : 0;
     snprintf(text, sizeof text, "%lld", is_hours ? 0 : (long long)ms);
     return cmd_configure(arguments->source.config, "rotate.interval.ms", text);
@@ -492,6 +476,7 @@ static int describe_start(struct cmd_source *source)
     source->config->is_start_fixed = is_fixed(from);
     source->config->is_start_moving = from->kind == CMD_BEFORE_END || from->kind == CMD_TAIL ||
                                       (from->kind == CMD_TIME && from->is_relative);
+    source->config->is_start_tail = from->kind == CMD_TAIL;
     snprintf(text, sizeof text, "%lld", (long long)from->number);
     return from->kind == CMD_TIME ? cmd_configure(source->config, "replay.start.ms", text)
                                   : CMD_DONE;
@@ -510,7 +495,8 @@ static int check(void *arg)
     source->messages.shows_filtered = krc_config_get(source->config, "record.filter") != NULL;
     if (options->to == NULL || options->to[0] == '\0')
         return cmd_usage("replay: no output: name a directory or sqlite:FILE with --to");
-    replay_explain_target(options);
+    if (replay_check_target(options) != CMD_DONE)
+        return CMD_USAGE;
     if (options->delimiter.data != NULL && options->format != KRC_REPLAY_RAW)
         return cmd_usage("replay: -D needs --format raw");
     if (options->base64 &&
@@ -528,8 +514,6 @@ static int check(void *arg)
         status = check_group(arguments);
     if (status == CMD_DONE)
         status = configure_period(arguments);
-    if (status == CMD_DONE)
-        status = check_reset_policy(arguments);
     if (status == CMD_DONE)
         status = cmd_announce_whole_logs(source);
     if (status != CMD_DONE)
@@ -573,12 +557,14 @@ const struct cmd_command cmd_replay = {
     .usage = "--to DIR|sqlite:FILE -b HOST:PORT -t TOPIC [flags]\n"
              "--to s3://BUCKET/PREFIX -b HOST:PORT -t TOPIC [flags]\n"
              "--to DIR|sqlite:FILE -d DIR [-t TOPIC] [flags]",
-    .text = "Write each record exactly once. If a replay is killed, run the same command again: it "
-            "continues where it stopped, and the output is the same as that of an uninterrupted "
-            "run. With --follow or --join, the records are the same, but compressed bytes may "
-            "differ. The offset store is DIR/krc.db, unless --store names another file. -o applies "
-            "only to partitions that no earlier run has started. -c N ends the replay when its "
-            "output has N records, over all partitions.\n",
+    .text =
+        "Write each record exactly once. If a replay is killed, run the same command again: it "
+        "continues where it stopped, and the output is the same as that of an uninterrupted "
+        "run. With --follow or --join, the records are the same, but compressed bytes may "
+        "differ. The offset store is DIR/krc.db, unless --store names another file. -o applies "
+        "only to partitions that no earlier run has started; a start or an end that contradicts "
+        "the output is refused. -c N ends the replay when its "
+        "output has N records, over all partitions.\n",
     .common = "-b|-d|-t|--to|--format|--compress|--follow|-o|--until|-F",
     .examples = "  krc replay -b localhost:9092 -t orders --to archive --compress zstd\n"
                 "  krc replay -b localhost:9092 -t orders --to sqlite:orders.db --follow\n"

@@ -48,6 +48,6 @@ const struct cmd_flag cmd_decode_flags[] = {
      "get schemas from this schema registry, and keep them in the store, or with the segments of a "
      "replay",
      .set = set_registry, .at = offsetof(struct cmd_source, config),
-     .property = "schema.registry.url", .repeat = CMD_REPEAT_WARNS},
+     .property = "schema.registry.url", .repeat = CMD_REPEAT_REFUSED},
     {0},
 };

@@ -20,10 +20,10 @@ typedef int cmd_flag_fn(void *target, const struct cmd_flag *flag, const char *t
 enum cmd_repeat {
     /* The setter is called for each value, and either collects the values or keeps the last. */
     CMD_REPEAT_SETS,
-    /* The last value is used, and a warning is printed. */
+    /* The last value is used, and a warning is printed.  The flag must not change any record. */
     CMD_REPEAT_WARNS,
     /* Repeating the flag is an error.  This is for flags that name a group, a cluster, a store or
-     * an output. */
+     * an output, or that select records. */
     CMD_REPEAT_REFUSED,
     /* The value is NAME=VALUE, and counts as a use of the flag whose `property` is NAME. */
     CMD_REPEAT_BY_NAME,

@@ -13,8 +13,8 @@ int cmd_refuse_auto_commit(void)
     return cmd_usage("enable.auto.commit does not apply to krc: " ONLY_WHEN_ASKED);
 }
 
-int cmd_judge_property(krc_config *config, enum cmd_auto_commit *auto_commit, const char *name,
-                       const char *value, const char **needless)
+int cmd_judge_property(enum cmd_auto_commit *auto_commit, const char **against_commits,
+                       const char *name, const char *value, const char **needless)
 {
     bool is_true =
         strcasecmp(value, "true") == 0 || strcasecmp(value, "t") == 0 || strcmp(value, "1") == 0;
@@ -31,6 +31,6 @@ int cmd_judge_property(krc_config *config, enum cmd_auto_commit *auto_commit, co
         return cmd_refuse_auto_commit();
     }
     if (!is_true && (is_auto_commit || strcmp(name, "enable.auto.offset.store") == 0))
-        config->against_commits = name;
+        *against_commits = name;
     return CMD_DONE;
 }

@@ -17,10 +17,11 @@ enum cmd_auto_commit {
 /*
  * Returns CMD_USAGE after reporting that the command refuses the property.  Otherwise it returns
  * CMD_DONE, and sets `*needless` to NULL if the property has to be set, or else to the reason why not.
- * That reason is "" if there is nothing to report.
+ * That reason is "" if there is nothing to report.  `*against_commits` becomes `name` if the
+ * property turns off commits in other clients.
  */
-int cmd_judge_property(krc_config *config, enum cmd_auto_commit *auto_commit, const char *name,
-                       const char *value, const char **needless);
+int cmd_judge_property(enum cmd_auto_commit *auto_commit, const char **against_commits,
+                       const char *name, const char *value, const char **needless);
 
 /* Reports that -X enable.auto.commit=true does not apply, and returns CMD_USAGE. */
 int cmd_refuse_auto_commit(void);

@@ -26,8 +26,8 @@ bool cmd_parse_number(const char *text, int64_t *number)
 static bool parse_time(const char *text, struct cmd_offset_spec *where)
 {
     static const int64_t last_ms = 253402300799999; /* of the year 9999 */
-    bool is_time = (cmd_parse_number(text, &where->number) && where->number >= 0) ||
-                   cmd_parse_moment(text, &where->number);
+    where->is_number = cmd_parse_number(text, &where->number) && where->number >= 0;
+    bool is_time = where->is_number || cmd_parse_moment(text, &where->number);
     where->kind = CMD_TIME;
     where->is_relative = *text < '0' || *text > '9';
     where->unclamped = where->number;
@@ -126,16 +126,18 @@ bool cmd_is_likely_ms(int64_t number)
     return number >= 1000000000000 && number < 4000000000000;
 }
 
-static void warn_of_finer_unit(int64_t number, int64_t per_ms, const char *unit)
+enum { MISTAKE_MAX = 160 };
+
+static bool is_finer_unit(int64_t number, int64_t per_ms, const char *unit, char *mistake)
 {
-    if (cmd_is_likely_ms(number / per_ms))
-        cmd_say("warning: @%" PRId64 " is in milliseconds, which is after the year 9999; for %s, "
-                "use @%" PRId64,
-                number, unit, number / per_ms);
+    snprintf(mistake, MISTAKE_MAX,
+             "@%" PRId64 " is in milliseconds, which is after the year 9999; for %s, use @%" PRId64,
+             number, unit, number / per_ms);
+    return cmd_is_likely_ms(number / per_ms);
 }
 
 /* The date may be followed by HHMM or HHMMSS. */
-static void warn_of_compact_date(int64_t number)
+static bool is_compact_date(int64_t number, char *mistake)
 {
     int64_t date = number / (number >= 10000000000000 ? 1000000
                              : number >= 100000000000 ? 10000
@@ -143,27 +145,43 @@ static void warn_of_compact_date(int64_t number)
     int64_t year = date / 10000, month = date / 100 % 100, day = date % 100;
     char text[40];
     if (year < 2000 || year >= 2100 || month < 1 || month > 12 || day < 1 || day > 31)
-        return;
+        return false;
     cmd_format_datetime(number, text);
-    cmd_say("warning: @%" PRId64
-            " is in milliseconds, which is %s; for a date, use @%d-%02d-%02d%s",
-            number, text, (int)year, (int)month, (int)day, date == number ? "" : "THH:MM:SS");
+    snprintf(mistake, MISTAKE_MAX,
+             "@%" PRId64 " is in milliseconds, which is %s; for a date, use @%d-%02d-%02d%s",
+             number, text, (int)year, (int)month, (int)day, date == number ? "" : "THH:MM:SS");
+    return true;
 }
 
-void cmd_warn_of_time_unit(const struct cmd_offset_spec *where)
+static bool is_seconds(int64_t number, char *mistake)
 {
     char text[40];
-    if (where->kind != CMD_TIME)
-        return;
-    warn_of_finer_unit(where->unclamped, 1000, "microseconds");
-    warn_of_finer_unit(where->unclamped, 1000000, "nanoseconds");
-    warn_of_compact_date(where->number);
-    if (where->number < 100000000 || where->number > 9999999999)
-        return;
-    cmd_format_datetime(where->number, text);
-    cmd_say("warning: @%" PRId64 " is in milliseconds, which is %s; for seconds, use @%" PRId64
-            "000",
-            where->number, text, where->number);
+    cmd_format_datetime(number, text);
+    snprintf(mistake, MISTAKE_MAX,
+             "@%" PRId64 " is in milliseconds, which is %s; for seconds, use @%" PRId64 "000",
+             number, text, number);
+    return number >= 100000000 && number <= 9999999999;
+}
+
+static bool has_wrong_unit(const struct cmd_offset_spec *time, char mistake[MISTAKE_MAX])
+{
+    return time->kind == CMD_TIME && time->is_number &&
+           (is_finer_unit(time->unclamped, 1000, "microseconds", mistake) ||
+            is_finer_unit(time->unclamped, 1000000, "nanoseconds", mistake) ||
+            is_compact_date(time->number, mistake) || is_seconds(time->number, mistake));
+}
+
+int cmd_check_time_unit(const char *typed, const struct cmd_offset_spec *time)
+{
+    char mistake[MISTAKE_MAX];
+    return has_wrong_unit(time, mistake) ? cmd_usage("%s %s", typed, mistake) : CMD_DONE;
+}
+
+void cmd_warn_of_time_unit(const struct cmd_offset_spec *time)
+{
+    char mistake[MISTAKE_MAX];
+    if (has_wrong_unit(time, mistake))
+        cmd_say("warning: %s", mistake);
 }
 
 void cmd_explain_empty_range(const struct cmd_offset_spec *from,

@@ -21,6 +21,7 @@ struct cmd_offset_spec {
     int64_t number;    /* an offset, how far before the end, or a time in ms */
     int64_t unclamped; /* a time, before it was limited to the years 1970 to 9999 */
     bool is_relative;  /* the time is relative to the present */
+    bool is_number;    /* the time was given in milliseconds */
 };
 
 /* Parses a decimal number that is the whole text. */
@@ -37,7 +38,11 @@ int cmd_refuse_from(const char *typed, const char *text);
 /* Parses @TIME, or a date or an ISO time without the @. */
 bool cmd_parse_time(const char *text, struct cmd_offset_spec *time);
 
-/* Warns of a time that looks like YYYYMMDD, or like seconds, microseconds or nanoseconds since 1970. */
+/*
+ * Refuses, with CMD_USAGE, a time that looks like YYYYMMDD, or like seconds, microseconds or
+ * nanoseconds since 1970.  cmd_warn_of_time_unit only warns of it.
+ */
+int cmd_check_time_unit(const char *typed, const struct cmd_offset_spec *time);
 void cmd_warn_of_time_unit(const struct cmd_offset_spec *time);
 
 /* Prints a hint if the range is empty because it ends where it starts. */

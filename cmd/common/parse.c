@@ -137,7 +137,7 @@ static int flag_of_property(const struct parser *parser, const char *setting)
     return -1;
 }
 
-/* The warning has no values: a URL may have a password. */
+/* The messages quote no URL, because it may have a password. */
 static int check_repeat(struct parser *parser, const struct cmd_command *self, int i,
                         const char *value)
 {
@@ -153,6 +153,8 @@ static int check_repeat(struct parser *parser, const struct cmd_command *self, i
     if (flag->repeat == CMD_REPEAT_SETS || before == NULL || *before == '\0' ||
         strcmp(before, parser->given[i]) == 0)
         return CMD_DONE;
+    if (flag->repeat == CMD_REPEAT_REFUSED && strcmp(flag->value, "URL") == 0)
+        return cmd_usage("%s: --%s is given twice: give one URL", self->name, flag->name);
     if (flag->repeat == CMD_REPEAT_REFUSED)
         return cmd_usage("%s: --%s is given twice, as \"%s\" and \"%s\": give one %s", self->name,
                          flag->name, before, value, flag->value);

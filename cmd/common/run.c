@@ -102,6 +102,8 @@ int cmd_run(const struct cmd_command *self, void *arguments, struct cmd_source *
         status = obeying(source, cmd_parse(self, arguments, argc, argv));
     cmd_release_findings();
     if (status == CMD_DONE)
+        status = cmd_borrow_properties(source, self->name);
+    if (status == CMD_DONE)
         status = obeying(source, self->check(arguments));
     if (status == CMD_DONE)
         status = obeying(source, self->run(arguments));

@@ -1,9 +1,8 @@
 /*
- * The flags that say which records a command reads, and whether they make sense together.
+ * The flags that say which records a command reads.
  */
 #include "cmd/common/source.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,7 +14,6 @@
 
 #include "cmd/common/library.h"
 #include "cmd/common/report.h"
-#include "cmd/common/times.h"
 #include "cmd/common/trace.h"
 #include "cmd/common/verdict.h"
 
@@ -127,8 +125,8 @@ static int set_named_property(void *target, const struct cmd_flag *flag, const c
                          "it before them",
                          typed, value);
     const char *needless;
-    if (cmd_judge_property(source->config, &source->auto_commit, value, equals + 1, &needless) !=
-        CMD_DONE)
+    if (cmd_judge_property(&source->auto_commit, &source->against_commits, value, equals + 1,
+                           &needless) != CMD_DONE)
         return CMD_USAGE;
     if (needless != NULL && *needless != '\0')
         CMD_FIND(NOTE, KRC_NOWHERE, "%s %s is not needed: %s", typed, value, needless);
@@ -268,22 +266,40 @@ static int select_partitions(void *target, const struct cmd_flag *flag, const ch
                            cmd_select_partitions(&((struct cmd_source *)target)->selection, value));
 }
 
+static bool contradicts(const struct cmd_offset_spec *now, const struct cmd_offset_spec *earlier)
+{
+    return earlier->kind != CMD_NOT_GIVEN &&
+           (earlier->kind != now->kind || earlier->number != now->number);
+}
+
+/* Any end overrides that of -e. */
+static int replace_until(struct cmd_source *source, const struct cmd_offset_spec *until,
+                         const char *typed)
+{
+    if (source->until.kind != CMD_END && contradicts(until, &source->until))
+        return cmd_usage("%s contradicts an earlier end: give one end for all partitions", typed);
+    source->until = *until;
+    return cmd_check_time_unit(typed, until);
+}
+
 static int set_from(void *target, const struct cmd_flag *flag, const char *typed, char *value)
 {
     struct cmd_source *source = target;
     if (source->from.kind == CMD_TAIL)
         return cmd_usage("--tail and %s exclude each other", typed);
     struct cmd_offset_spec from = {.kind = value == NULL ? CMD_EARLIEST : CMD_NOT_GIVEN};
+    struct cmd_offset_spec until = {0};
     (void)flag;
-    if (value != NULL && !cmd_parse_from(value, &from, &source->until))
+    if (value != NULL && !cmd_parse_from(value, &from, &until))
         return cmd_refuse_from(typed, value);
     if (from.kind == CMD_NOT_GIVEN) /* e@TIME is an end */
-        return CMD_DONE;
-    if (source->from.kind != CMD_NOT_GIVEN &&
-        (source->from.kind != from.kind || source->from.number != from.number))
-        cmd_say("warning: %s overrides an earlier start, in all partitions; for a range, use -o "
-                "with --until",
-                typed);
+        return replace_until(source, &until, typed);
+    if (cmd_check_time_unit(typed, &from) != CMD_DONE)
+        return CMD_USAGE;
+    if (contradicts(&from, &source->from))
+        return cmd_usage("%s contradicts an earlier start: give one start for all partitions; for "
+                         "a range, use -o with --until",
+                         typed);
     source->from = from;
     return CMD_DONE;
 }
@@ -300,14 +316,17 @@ static int set_tail(void *target, const struct cmd_flag *flag, const char *typed
 /* -e does not override --until. */
 static int set_until(void *target, const struct cmd_flag *flag, const char *typed, char *value)
 {
-    struct cmd_offset_spec *until = &((struct cmd_source *)target)->until;
-    ((struct cmd_source *)target)->has_exit |= value == NULL;
-    if (value == NULL && until->kind == CMD_NOT_GIVEN)
-        until->kind = CMD_END;
+    struct cmd_source *source = target;
+    struct cmd_offset_spec until = {0};
     (void)flag;
-    return value == NULL || cmd_parse_until(value, until)
-               ? CMD_DONE
-               : cmd_usage("%s \"%s\": use an offset, @TIME, end or hwm", typed, value);
+    if (value != NULL)
+        return cmd_parse_until(value, &until)
+                   ? replace_until(source, &until, typed)
+                   : cmd_usage("%s \"%s\": use an offset, @TIME, end or hwm", typed, value);
+    source->has_exit = true;
+    if (source->until.kind == CMD_NOT_GIVEN)
+        source->until.kind = CMD_END;
+    return CMD_DONE;
 }
 
 static int set_log_level(void *target, const struct cmd_flag *flag, const char *typed, char *value)
@@ -351,7 +370,7 @@ const struct cmd_flag cmd_log_flags[] = {
      .set = cmd_add_log_dir, .not_in = ON_ARCHIVE "|txns abort",
      .brief = "read a broker's log directory or an archive"},
     {'d', "log-dir", "DIR", "name the archive with a flag instead of an argument",
-     .set = cmd_add_log_dir, .repeat = CMD_REPEAT_WARNS, .only_in = ON_ARCHIVE},
+     .set = cmd_add_log_dir, .repeat = CMD_REPEAT_REFUSED, .only_in = ON_ARCHIVE},
     {0, "kafka-0.7", NULL, "read -d in the format of Kafka 0.7, which cannot be detected",
      .set = set_kafka_07, .not_in = ON_ARCHIVE "|txns abort"},
     {'t', "topic", "TOPIC",
@@ -359,7 +378,7 @@ const struct cmd_flag cmd_log_flags[] = {
      "repeatable",
      .set = select_topic, .brief = "select a topic, or all that match ^REGEX; repeatable"},
     {'p', "partition", "LIST", "select partitions: 0 or 0,3 or 0-7", .set = select_partitions,
-     .repeat = CMD_REPEAT_WARNS, .not_in = "points"},
+     .repeat = CMD_REPEAT_REFUSED, .not_in = "points"},
     {'X', NULL, "NAME=VALUE", "set a property by Kafka's name; -X list prints all",
      .set = set_named_property, .repeat = CMD_REPEAT_BY_NAME},
     {'F', "command-config", "FILE",
@@ -438,150 +457,3 @@ const struct cmd_flag cmd_message_flags[] = {
      .set = cmd_set_true, AT(messages.quiet)},
     {0},
 };
-
-/* ---- Checks ---------------------------------------------------------------------------------- */
-
-/* Refuses a range that ends before it starts. */
-static int check_range(const struct cmd_offset_spec *from, const struct cmd_offset_spec *until)
-{
-    if (from->kind != until->kind || from->number <= until->number)
-        return CMD_DONE;
-    if (from->kind == CMD_OFFSET)
-        return cmd_usage("-o \"%" PRId64 "\" is after --until \"%" PRId64 "\"", from->number,
-                         until->number);
-    if (from->kind != CMD_TIME)
-        return CMD_DONE;
-    char begin[40], end[40];
-    cmd_format_datetime(from->number, begin);
-    cmd_format_datetime(until->number, end);
-    return cmd_usage("-o \"@%s\" is after --until \"@%s\"", begin, end);
-}
-
-static char *environment(const char *name)
-{
-    char *value = getenv(name);
-    return value != NULL && value[0] != '\0' ? value : NULL;
-}
-
-int cmd_choose_source(struct cmd_source *source, bool needs_one)
-{
-    krc_config *config = source->config;
-    char *file = environment("KRC_CONFIG"), *servers = environment("KRC_BOOTSTRAP");
-    int status = CMD_DONE;
-    if (source->log_dir != NULL && source->has_servers)
-        return cmd_usage(
-            "-b and -d exclude each other: read from a cluster or from log directories");
-    if (!source->has_file && file != NULL)
-        status = cmd_load_properties(source, NULL, NULL, file);
-    if (status == CMD_DONE && source->log_dir != NULL)
-        return cmd_configure(config, "bootstrap.servers", "");
-    if (status == CMD_DONE && source->has_servers)
-        return cmd_configure(config, "log.dirs", "");
-    if (status == CMD_DONE && servers != NULL && needs_one && !cmd_source_is_cluster(source) &&
-        krc_config_get(config, "log.dirs") == NULL)
-        return cmd_configure(config, "bootstrap.servers", servers);
-    return status;
-}
-
-int cmd_fail_in_time(const struct cmd_source *source, bool gave_up, const krc_error *error)
-{
-    if (!gave_up || error->code != KRC_E_INTERRUPTED)
-        return cmd_fail(error);
-    cmd_say("nothing has arrived for %lld ms (--timeout-ms): %s", (long long)source->timeout_ms,
-            error->message);
-    return CMD_FAILED;
-}
-
-int cmd_limit_timeout(krc_config *config, int64_t timeout_ms)
-{
-    static const char name[] = "default.api.timeout.ms";
-    char text[24];
-    if (timeout_ms <= 0 || strtoll(krc_config_get(config, name), NULL, 10) <= timeout_ms)
-        return CMD_DONE;
-    snprintf(text, sizeof text, "%" PRId64, timeout_ms);
-    return cmd_configure(config, name, text);
-}
-
-static void warn(const struct cmd_source *source)
-{
-    char text[512];
-    if (krc_config_warning(source->config, text, sizeof text))
-        cmd_say("warning: %s", text);
-}
-
-bool cmd_source_is_cluster(const struct cmd_source *source)
-{
-    return krc_config_get(source->config, "bootstrap.servers") != NULL;
-}
-
-bool cmd_awaits_time(const struct cmd_source *source)
-{
-    return cmd_source_is_cluster(source) && source->until.kind == CMD_TIME &&
-           source->until.number > cmd_now_ms();
-}
-
-static bool stays_bytes(const krc_config *config, const char *property)
-{
-    const char *type = krc_config_get(config, property);
-    return type == NULL || strcmp(type, "bytes") == 0;
-}
-
-/* Only of the flag: a file of properties may serve commands that decode, and others. */
-static void warn_of_unused_registry(const struct cmd_source *source)
-{
-    if (source->has_registry &&
-        strcmp(krc_config_get(source->config, "save.schemas"), "false") == 0 &&
-        stays_bytes(source->config, "decode.key") && stays_bytes(source->config, "decode.value"))
-        cmd_say("--registry has no effect without --decode: add --decode value=avro or "
-                "--decode value=protobuf:registry");
-}
-
-int cmd_source_check(struct cmd_source *source, const char *command)
-{
-    int status = cmd_choose_source(source, !source->only_folders);
-    if (status == CMD_DONE)
-        status = check_range(&source->from, &source->until);
-    if (status == CMD_DONE)
-        status = cmd_limit_timeout(source->config, source->timeout_ms);
-    if (status != CMD_DONE)
-        return status;
-    bool is_cluster = cmd_source_is_cluster(source);
-    cmd_warn_of_time_unit(&source->from);
-    cmd_warn_of_time_unit(&source->until);
-    warn_of_unused_registry(source);
-    if (is_cluster)
-        warn(source);
-    if (is_cluster && source->only_folders)
-        return cmd_usage("%s: cannot read from a cluster: name a log directory with -d", command);
-    if (!is_cluster && source->log_dir == NULL &&
-        krc_config_get(source->config, "log.dirs") == NULL)
-        return cmd_usage("%s: no source: name %sa log directory with -d", command,
-                         source->only_folders ? "" : "a cluster with -b or ");
-    if (is_cluster && source->selection.count == 0 && !source->any_topic)
-        return cmd_usage("%s: no topic: name one with -t, or all that match with -t ^REGEX",
-                         command);
-    return CMD_DONE;
-}
-
-int cmd_source_check_join(const struct cmd_source *source, const char *command, const char *end)
-{
-    if (source->from.kind != CMD_NOT_GIVEN || source->until.kind != CMD_NOT_GIVEN)
-        return cmd_usage("%s: --join starts at the group's offsets and %s: leave out -o, -e and "
-                         "--until, or use --commit instead of --join",
-                         command, end);
-    for (size_t i = 0; i < source->selection.count; i++)
-        if (!cmd_selects_all_of(&source->selection, i))
-            return cmd_usage("%s: --join gets its partitions from the group: leave out -p, or use "
-                             "--commit instead of --join",
-                             command);
-    return CMD_DONE;
-}
-
-int cmd_announce_whole_logs(const struct cmd_source *source)
-{
-    bool is_whole = (source->from.kind == CMD_NOT_GIVEN || source->from.kind == CMD_EARLIEST) &&
-                    source->until.kind == CMD_NOT_GIVEN && source->max_messages == 0;
-    return is_whole && strcmp(krc_config_get(source->config, "archive.start.ms"), "-1") == 0
-               ? cmd_configure(source->config, "archive.start.ms", "0")
-               : CMD_DONE;
-}

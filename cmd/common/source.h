@@ -32,6 +32,8 @@ struct cmd_source {
     /* The command reads only log directories, and refuses a cluster. */
     bool only_folders;
     enum cmd_auto_commit auto_commit;
+    /* The property of -X whose value turns off commits in other clients, or NULL. */
+    const char *against_commits;
     struct cmd_messages messages;
 };
 
@@ -72,6 +74,15 @@ int cmd_limit_timeout(krc_config *config, int64_t timeout_ms);
  * reports an error and returns CMD_USAGE.
  */
 int cmd_choose_source(struct cmd_source *source, bool needs_one);
+
+/*
+ * Sets aside what the properties files say about an application, if `command` reads records, and
+ * notes that.  Returns CMD_DONE, or reports an error and returns its status.
+ */
+int cmd_borrow_properties(struct cmd_source *source, const char *command);
+
+/* Refuses, with CMD_USAGE, --join or --commit unless flags name a cluster's group. */
+int cmd_source_check_group(const struct cmd_source *source, const char *command, bool joins);
 
 /* Whether the source is a cluster, once it is chosen. */
 bool cmd_source_is_cluster(const struct cmd_source *source);

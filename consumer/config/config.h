@@ -6,6 +6,7 @@
  *   settings.c    sets, copies and merges them
  *   aliases.c     their other names, such as librdkafka's
  *   file.c        Java properties files; load.c applies them
+ *   borrowed.c    what the tools ignore in such a file
  *   foreign.c     properties of Kafka's clients that krc does not have
  *   servers.c     lists of brokers
  *   security.c    settings of TLS and SASL, with their secrets; jaas.c reads sasl.jaas.config
@@ -26,6 +27,7 @@ enum krc_dns_lookup { KRC_ALL_ADDRESSES, KRC_CANONICAL_NAMES };
 enum krc_security_protocol { KRC_PLAINTEXT, KRC_SSL, KRC_SASL_PLAINTEXT, KRC_SASL_SSL };
 enum krc_store_type { KRC_ANY_STORE, KRC_PEM, KRC_PKCS12, KRC_JKS };
 enum krc_heartbeat_thread { KRC_THREAD_AUTO, KRC_THREAD_NO, KRC_THREAD_YES };
+enum krc_borrower { KRC_NOT_BORROWED, KRC_BORROWED_BY_READ, KRC_BORROWED_BY_REPLAY };
 enum { KRC_TLS_1_2 = 1, KRC_TLS_1_3 = 2 };
 
 /* A secret may be in a file or an environment variable: "file:PATH", "env:NAME". */
@@ -70,16 +72,15 @@ struct krc_config {
     int64_t asks_group;            /* offset.store.ask.group: 0 or 1 */
     int64_t moved_cluster;         /* offset.store.moved.cluster: 0 or 1 */
     int64_t adds_tables;           /* offset.store.add.tables: 0 or 1 */
-    /* The name of an ignored property whose value turns off commits in other clients. */
-    const char *against_commits;
-    bool expects_stored_offsets;  /* enable.auto.offset.store is true in code */
-    bool stores_offsets_by_hand;  /* it is false in code, or only in a file */
-    int64_t new_losses_only;      /* replay.new.losses.only: 0 or 1 */
-    int64_t accepts_new_schema;   /* replay.new.schema: 0 or 1 */
-    int64_t read_uncommitted;     /* 1 if isolation.level is read_uncommitted */
-    int64_t reset_policy;         /* auto.offset.reset: enum krc_reset_policy */
-    int64_t resets_start_only;    /* auto.offset.reset.start.only: 0 or 1 */
-    int64_t truncates_to_nearest; /* truncation.reset */
+    int64_t borrower;              /* config.file.borrower: enum krc_borrower */
+    bool expects_stored_offsets;   /* enable.auto.offset.store is true in code */
+    bool stores_offsets_by_hand;   /* it is false in code, or only in a file */
+    int64_t new_losses_only;       /* replay.new.losses.only: 0 or 1 */
+    int64_t accepts_new_schema;    /* replay.new.schema: 0 or 1 */
+    int64_t read_uncommitted;      /* 1 if isolation.level is read_uncommitted */
+    int64_t reset_policy;          /* auto.offset.reset: enum krc_reset_policy */
+    int64_t resets_start_only;     /* auto.offset.reset.start.only: 0 or 1 */
+    int64_t truncates_to_nearest;  /* truncation.reset */
     int64_t reset_duration_ms;
     int64_t max_message_bytes;
     int64_t max_decompressed_bytes;
@@ -180,6 +181,7 @@ struct krc_config {
     bool is_start_fixed;
     /* The start offsets of a replay are relative to the end of the log, or to the clock. */
     bool is_start_moving;
+    bool is_start_tail;     /* they are those of the last records of each partition */
     krc_stats *stats;       /* receives the metrics; may be NULL */
     krc_findings *findings; /* receives the findings; may be NULL */
     char ignored[480];      /* a note that names the properties without effect, or "" */
@@ -212,6 +214,19 @@ const char *krc_config_given(const krc_config *config, const char *prefix);
 
 /* Whether the value of this property, which exists, comes from a properties file. */
 bool krc_config_is_from_file(const krc_config *config, const char *name);
+
+/* Gives a property its default value, as if it had never been set. */
+int krc_config_unset(krc_config *config, const char *name, krc_error *error) KRC_MUST_USE;
+
+/*
+ * Unsets the properties of files that would change a tool's result, and names them in `ignored`.
+ * A file's group.id stays if it names the rows of a store or an output.
+ */
+int krc_config_borrow(krc_config *config, enum krc_borrower borrower,
+                      krc_error *error) KRC_MUST_USE;
+
+/* Whether a tool may use the cluster's group.  A file's group.id is not enough for that. */
+bool krc_config_selects_group(const krc_config *config);
 
 /* Reads a text file, and appends a NUL.  UTF-16 is converted to UTF-8. */
 int krc_read_text(const char *path, struct krc_buffer *text, krc_error *error) KRC_MUST_USE;

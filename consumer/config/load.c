@@ -77,14 +77,6 @@ static bool is_false(const char *value)
     return result;
 }
 
-static void note_if_against_commits(krc_config *config, const char *name, const char *value)
-{
-    static const char *const names[] = {"enable.auto.commit", "enable.auto.offset.store"};
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
-        if (strcmp(name, names[i]) == 0 && is_false(value))
-            config->against_commits = names[i];
-}
-
 static int set_line(krc_config *config, const char *name, const char *value,
                     struct listener *listener, krc_error *error)
 {
@@ -96,7 +88,6 @@ static int set_line(krc_config *config, const char *name, const char *value,
     if (listener->follows_secret && (!is_plain || (*value == '\0' && strchr(name, '.') == NULL)))
         return refuse_name(error);
     listener->follows_secret = false;
-    note_if_against_commits(config, name, value);
     if (strcmp(name, "enable.auto.offset.store") == 0)
         config->stores_offsets_by_hand = is_false(value);
     if (strcmp(name, "enable.auto.commit") == 0) {
@@ -182,8 +173,6 @@ static int load(krc_config *config, const char *path, struct listener listener, 
         rc = krc_config_merge(config, loaded, error);
     if (rc >= 0 && loaded->stores_offsets_by_hand && !config->expects_stored_offsets)
         config->stores_offsets_by_hand = true;
-    if (rc >= 0 && loaded->against_commits != NULL)
-        config->against_commits = loaded->against_commits;
     krc_config_free(loaded);
     krc_buffer_wipe(&text);
     return rc;
@@ -204,7 +193,10 @@ static int set_property(krc_config *config, const char *name, const char *value,
     struct listener listener = {.ignored = note_at_open, .arg = config};
     if (strcmp(name, "config.file") == 0 && *value != '\0')
         KRC_TRY(load(config, value, listener, error));
-    return krc_config_assign(config, name, value, error);
+    KRC_TRY(krc_config_assign(config, name, value, error));
+    return strcmp(name, "config.file.borrower") == 0
+               ? krc_config_borrow(config, (enum krc_borrower)config->borrower, error)
+               : KRC_OK;
 }
 
 int krc_config_set(krc_config *config, const char *name, const char *value, krc_error *error)

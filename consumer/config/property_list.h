@@ -166,6 +166,10 @@ enum {
         "A properties file to load, such as the one that Kafka's tools take. All other " \
         "properties override the file. Inside a file, this property is ignored, and the " \
         "command takes -F instead."), \
+    P_CHOICE(P_INTERNAL, "config.file.borrower", "none, read, replay", "none", krc_value_choice, \
+        borrower, "none read replay", \
+        "Drops the properties that a tool ignores in a file, from the files that are already " \
+        "loaded. The command, krc.read and krc.replay set it."), \
     P_MS(P_NETWORK, "connections.max.idle.ms", "540000", idle_close_ms, -1, INT64_MAX, \
         "krc closes a connection that has been idle for this long, but for at least a second. " \
         "With -1, idle connections stay open."), \

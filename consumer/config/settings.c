@@ -168,6 +168,13 @@ bool krc_config_is_from_file(const krc_config *config, const char *name)
     return config->settings[krc_property_find(name)].by == KRC_BY_FILE;
 }
 
+int krc_config_unset(krc_config *config, const char *name, krc_error *error)
+{
+    size_t i = krc_property_find(name);
+    return set(config, i, krc_row_text(&krc_property_table[i], KRC_ROW_DEFAULT), KRC_BY_DEFAULT,
+               error);
+}
+
 /*
  * Adds a log directory without listing it in the text of "log.dirs", where commas separate paths.
  */
@@ -308,6 +315,7 @@ krc_config *krc_config_copy(const krc_config *config)
     copy->archived = config->archived;
     copy->is_start_fixed = config->is_start_fixed;
     copy->is_start_moving = config->is_start_moving;
+    copy->is_start_tail = config->is_start_tail;
     copy->stats = config->stats;
     copy->findings = config->findings;
     krc_config_share_tokens(copy, config);

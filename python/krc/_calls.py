@@ -160,6 +160,13 @@ log_note = _native.OnEvent(take_note)
 
 # ---- Configuration
 
+def borrowed(properties: Properties, tool: str) -> Properties:
+    """The properties for a tool, which takes from a file neither a group nor what to read."""
+    if not hasattr(properties, "items"):  # Config explains any other type
+        return properties
+    return {**properties, "config.file.borrower": tool}  # last, because it acts on the loaded files
+
+
 class Config:
     """A krc_config, and the flag that interrupts what was opened with it."""
 

@@ -7,7 +7,7 @@ from datetime import datetime
 from . import _native, errors
 from ._absent import absent_partitions
 from ._arrow import Builder
-from ._calls import ROUTINE, Config, Path, Properties, topic_names
+from ._calls import ROUTINE, Config, Path, Properties, borrowed, topic_names
 from ._consumer import Consumer
 from ._findings import Findings
 from ._missing import is_incomplete_end
@@ -30,7 +30,8 @@ def read(properties: Properties, *topics: str | Iterable[str], config_file: Path
     pandas.DataFrame.from_arrow() or a query of DuckDB.  `start` and `until` are per partition:
     an offset, or the first record at or after a datetime (a naive one is local time).
 
-    The properties "decode.key", "decode.value", "columns.portable" and "record.filter" apply.
+    The properties "decode.key", "decode.value", "columns.portable" and "record.filter" apply.  A
+    file's "group.id", "isolation.level" and "auto.offset.reset" do not.
     Reading fails if offsets are lost or skipped, or if records are left out, as behind a stuck
     transaction; with `allow_loss`, that is only logged, and is in Range.accounts or in `findings`.
     Reading also fails if a record cannot be decoded, or does not fit the columns; with
@@ -72,7 +73,7 @@ class Range:
         self.accounts: dict[tuple[str, int], Account] = {}  # of the last use that reached the end
         self._start, self._until, self._allow_loss = start, until, allow_loss
         if isinstance(properties, Mapping):  # Consumer explains any other type
-            properties = {**properties, **NO_COMMITS}
+            properties = borrowed({**properties, **NO_COMMITS}, "read")
         with sampler(properties, config_file) as consumer:
             self._properties, self._config_file = dict(properties), config_file
             self._topics, self._findings = topics, findings

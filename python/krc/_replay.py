@@ -5,15 +5,16 @@ from typing import Any, Literal
 
 from . import _native, errors
 from ._absent import absent_partitions
-from ._calls import (Config, Path, Properties, Worker, address, exception_of, integer, log,
-                     logged_event, text, texts, values_of)
+from ._calls import (Config, Path, Properties, Worker, address, borrowed, exception_of, integer,
+                     log, logged_event, text, texts, values_of)
 from ._consumer import Consumer
 from ._findings import Findings
 from ._lists import monotonic
 from ._missing import Missing
 from ._native import lib
 from ._stats import Stats
-from ._types import EARLIEST, NO_END, Event, EventType, Kind, Progress, ReplayResult, until_time
+from ._types import (EARLIEST, NO_END, STORED, Event, EventType, Kind, Progress, ReplayResult,
+                     until_time)
 from ._window import announce_future, bound, is_time, range_shortfalls, window_starts
 
 FORMATS = ("jsonl", "raw", "segment", "parquet")
@@ -22,7 +23,7 @@ WAIT = "window.wait.ms"
 
 
 def replay(properties: Properties, *topics: str, to: Path, config_file: Path | None = None,
-           start: int | datetime = EARLIEST, until: int | datetime = NO_END,
+           start: int | datetime | None = None, until: int | datetime = NO_END,
            format: Literal["jsonl", "raw", "segment", "parquet"] = "jsonl",
            compression: Literal["gzip", "zstd", "lz4", "none"] | None = None,
            compression_level: int = 0, partition_by: Literal["day", "hour"] | None = None,
@@ -43,12 +44,17 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
     others continue, and the first Error is raised.  If records are left out, it writes the rest,
     and raises IncompleteError.  Without `on_event` and `findings`, it raises LostError at its end
     for the losses that it has found; the next call continues after them.
-    `start` and `until` are offsets or times, as in read().  With `new_schema`, it continues although a
-    schema file has changed.  `time_field`, such as "value.event.time", chooses the directory of
-    `partition_by` in place of the record's timestamp.  krc_replay_options in krc.h has the rest.
+    `start` and `until` are offsets or times, as in read().  Without `start`, a new output starts
+    at the beginning.  MismatchError: the range contradicts the output.  A file's "isolation.level"
+    and "auto.offset.reset" do not apply, and its "group.id" only names the output's offsets.
+    With `new_schema`, it continues although a schema file has changed.  `time_field`, such as
+    "value.event.time", chooses the directory of `partition_by` in place of the record's timestamp.
+    krc_replay_options in krc.h has the rest.
     """
     if not topics:
         raise errors.InvalidError("replay() needs at least one topic")
+    if start is None:
+        start = EARLIEST if join else default_start(properties)
     start, until = bound(start, "start"), bound(until, "until")
     if is_time(start):
         if until < start:
@@ -95,7 +101,8 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
         waited_ms = int((monotonic() - began) * 1000)
         properties = {**properties, WAIT: max(0, patience_ms - waited_ms)}
     run = Run(options, topics, stop, on_event or missing.note, on_progress)
-    config = Config(properties, config_file, stats._pointer if stats else None, findings)
+    config = Config(borrowed(properties, "replay"), config_file,
+                    stats._pointer if stats else None, findings)
     try:
         results = run.run(config)
     except BaseException as failure:
@@ -105,12 +112,21 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
     return results
 
 
+def default_start(properties: Properties) -> int:
+    """STORED continues any output, but lets "auto.offset.reset" choose where a new one starts."""
+    config = Config(borrowed(properties, "read"), None, None)
+    policy = lib.krc_config_get(config.pointer, b"auto.offset.reset").lower()
+    return STORED if policy in (b"nearest", b"earliest") else EARLIEST
+
+
 def name_partitions(options: _native.ReplayOptions, properties: Properties, file: Path | None,
                     topics: Sequence[str], start: int, until: int,
                     stop: Callable[[], bool], on_event: Callable[[Event], object],
                     findings: Findings | None) -> bool:
     """False if it was stopped."""
-    with Consumer({**properties, "offset.store.file": ""}, config_file=file) as source:
+    without_offsets = {**properties, "offset.store.file": "", "enable.auto.commit": False,
+                       "commit.to.group": False}
+    with Consumer(borrowed(without_offsets, "read"), config_file=file) as source:
         rows = [_native.ReplayPartition(text(topic), partition, integer(first), until)
                 for (topic, partition), first in starts_of(source, topics, start, until, stop)]
         if rows and (absent := absent_partitions(source, topics, until, findings)) is not None:
@@ -158,9 +174,11 @@ class Run:
         self.options = options
         self.results: list[ReplayResult] = []
         self.raised: BaseException | None = None
+        self.failed_commit: Event | None = None
+        self.on_event = on_event
         self.on("stop", lambda: self.raised is not None or bool(stop()))
         self.on("wants", lambda partition: partition.contents.topic.decode() in topics)
-        self.on("event", lambda event: on_event(logged_event(event.contents)))
+        self.on("event", lambda event: self.take(logged_event(event.contents)))
         self.on("progress", lambda progress: on_progress(Progress(*values_of(progress.contents))))
         self.on("result", lambda got: self.results.append(ReplayResult(*values_of(got.contents))))
         self.on("failure", lambda error: log.error("%s", exception_of(error.contents)))
@@ -174,8 +192,15 @@ class Run:
                 return False
         setattr(self.options, name, type(getattr(self.options, name))(guarded))
 
+    def take(self, event: Event) -> None:
+        if event.kind is Kind.COMMIT_FAILED and not (self.options.follow or self.options.join):
+            self.failed_commit = event
+        self.on_event(event)
+
     def run(self, config: Config) -> list[ReplayResult]:
         config.long_call(lib.krc_replay, config.pointer, self.options)
         if self.raised is not None:
             raise self.raised
+        if self.failed_commit is not None:
+            raise errors.StateError(f"the records are written, but {self.failed_commit.message}")
         return sorted(self.results, key=lambda result: (result.topic, result.partition))

@@ -209,6 +209,11 @@ static void deny_offsets(void)
     world_fail_for_ever(KRC_API_OFFSET_FETCH, -1, KRC_KAFKA_GROUP_AUTHORIZATION_FAILED, 1);
 }
 
+static void deny_commits(void)
+{
+    world_fail_for_ever(KRC_API_OFFSET_COMMIT, -1, KRC_KAFKA_GROUP_AUTHORIZATION_FAILED, 1);
+}
+
 static void deny(void)
 {
     const char *right = word();
@@ -404,6 +409,7 @@ static void obey(char *line)
                  {"dump", dump},
                  {"deny-cluster", deny_cluster},
                  {"deny-offsets", deny_offsets},
+                 {"deny-commits", deny_commits},
                  {"deny", deny},
                  {"grant", grant},
                  {"dictate-replicas", dictate_replicas},

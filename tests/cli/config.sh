@@ -6,30 +6,29 @@ me=tests/cli/config.sh
 file=$dir/client.properties
 ignored='krc: DIR/client.properties: these properties do not apply and are ignored:'
 
-# read_records ARGUMENTS...: how many records of a log with aborted ones
+# read_records ARGUMENTS...: how many records it prints
 read_records() {
     run 0 read -q -d "$LOGS" -t txns -f '%o\n' "$@"
     wc -l <"$dir/out"
 }
 
 # ---- A file, and options that say otherwise, in either order
-printf '%s\n' '# as for kafka-console-consumer.sh' 'isolation.level = read_uncommitted' \
+printf '%s\n' '# as for kafka-console-consumer.sh' 'record.filter = grep=zz' \
     'acks=all' 'key.deserializer org.apache.kafka.common.serialization.StringDeserializer' >"$file"
-committed=$(read_records)
-uncommitted=$(read_records --isolation-level read_uncommitted)
-same 'some records are aborted' true "$([ "$uncommitted" -gt "$committed" ] && echo true)"
-same 'a file counts' "$uncommitted" "$(read_records -F "$file")"
-same 'by its long name' "$uncommitted" "$(read_records --command-config "$file")"
-same 'an option counts more' "$committed" \
-    "$(read_records -F "$file" --isolation-level read_committed)"
-same 'whatever the order' "$committed" \
-    "$(read_records --isolation-level read_committed -F "$file")"
-same '-X likewise' "$committed" "$(read_records -X isolation.level=read_committed -F "$file")"
-same 'in either order' "$committed" "$(read_records -F "$file" -X isolation.level=read_committed)"
+all=$(read_records)
+some=$(read_records --grep zz)
+same 'the filter drops records' true "$([ "$all" -gt "$some" ] && echo true)"
+same 'a file counts' "$some" "$(read_records -F "$file")"
+same 'by its long name' "$some" "$(read_records --command-config "$file")"
 for encoding in UTF-16 UTF-16BE; do
     iconv -f UTF-8 -t $encoding "$file" >"$dir/wide"
-    same "a file in $encoding" "$uncommitted" "$(read_records -F "$dir/wide")"
+    same "a file in $encoding" "$some" "$(read_records -F "$dir/wide")"
 done
+same '-X counts more' "$all" "$(read_records -X record.filter= -F "$file")"
+echo decode.value=q >"$file"
+same 'and so does an option' "$all" "$(read_records -F "$file" --decode value=bytes)"
+same 'whatever the order' "$all" "$(read_records --decode value=bytes -F "$file")"
+same '-X likewise' "$all" "$(read_records -F "$file" -X decode.value=bytes)"
 
 # ---- Folders: those of the command line stand in the place of the file's
 printf 'log.dirs = %s\n' "$FIXTURES/kafka-0.8.2" >"$file"

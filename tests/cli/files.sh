@@ -105,8 +105,8 @@ for flags in '--format segment --partition-by day' '--compress lz4' '--partition
     run 2 replay -d "$LOGS" --to "$dir/never" $flags
 done
 run 2 replay -d "$LOGS" --to "sqlite:$dir/never" --partition-by day
-run 1 replay -d "$LOGS" -t txns --to s3a://lake/a
-same 'another scheme' 1 "$(grep -c 'for a bucket use --to s3://' "$dir/err")"
+run 2 replay -d "$LOGS" -t txns --to s3a://lake/a
+same 'another scheme' 1 "$(grep -c 'for a bucket, use --to s3://' "$dir/err")"
 run 2 files
 run 1 files "$dir/one"
 run 1 files "$dir/days" -t tnxs

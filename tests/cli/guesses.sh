@@ -60,8 +60,10 @@ expect 0 11 '' read $logs -t t --count --store "$dir/krc.db" -o earliest -q
 expect 0 8 '' read $logs -t t --count --store "$dir/krc.db" -q
 
 # ---- Hints, whose advice works
-run 0 read $logs -t t -c 2 --format csv
-same 'the released result' csvcsv "$(cat "$dir/out")"
+for format in json jsonl parquet '{{.Value}}' csv; do
+    run 2 read $logs -t t -c 2 --format "$format" --store "$dir/never.db"
+    same "-f $format consumes nothing" '' "$(cat "$dir/out" "$dir/never.db" 2>/dev/null)"
+done
 said 'use --csv'
 run 0 read $logs -t keyed --decode key=q --key 14 -q
 expect 0 14 '' read $logs -t keyed --decode key=q -X "$(sed 's/.* -X //' "$dir/err")" -f %k -q
@@ -92,9 +94,12 @@ said 'both -t txns:0 and -p 1'
 run 0 offsets reset -b "$address" -t t -g a,b --to-latest
 said 'for several groups, repeat -g'
 for property in enable.auto.commit enable.auto.offset.store; do
+    run 2 read -b "$address" -t t -g g --join -X $property=false -c 1 -q
+    said "--join always commits, which contradicts -X $property"
+    echo "$property=false" >"$dir/application"
     tell "begin classic $NO_OFFSETS"
-    run 0 read -b "$address" -t t -g g --join -X $property=false -c 1 -q
-    said "commits what it prints, despite $property"
+    run 0 read -b "$address" -t t -g g --join -F "$dir/application" -c 1 -q
+    same "a file's $property is no contradiction" '' "$(cat "$dir/err")"
 done
 tell "begin classic $NO_OFFSETS"
 run 0 read -b "$address" -t t -g g -X enable.auto.commit=true --join -c 1 -q
@@ -293,9 +298,21 @@ done <<'END'
 -o @2023-11-14 --until @2023-11-14#such as the next day
 --header at=12:30#
 --grep a --grep a|b#
+--until @9223372036854775807#
+-o @1970-01-21T08:53:20#
+END
+while IFS='#' read -r flags advice; do
+    for command in read "replay --to $dir/never"; do
+        run 2 $command $logs -t t $flags
+        said "$advice"
+    done
+done <<'END'
+--until @1700000000#for seconds, use @1700000000000
+-o e@1700000000#for seconds, use @1700000000000
+-o @20231114#for a date, use @2023-11-14
 -o @1700000000000000#for microseconds, use @1700000000000
 --until @1700000000000000000#for nanoseconds, use @1700000000000
---until @9223372036854775807#
+--registry http://127.0.0.1:1#has no effect without --decode
 END
 set +f
 run 0 read $logs -t t -o 3 --until 4
@@ -311,10 +328,9 @@ for end in 6 @1700001200000; do
     replay="replay -b $address -t t --to $dir/until$end"
     for flags in "--until $end" "--until $end" -e; do
         run 0 $replay $flags
-        never_said 'beyond --until'
     done
-    run 0 $replay --until $end
-    said 'already goes beyond --until: t-'
+    run 1 $replay --until $end
+    said 'choose a later end'
 done
 
 KRC=$(realpath "$KRC")
@@ -328,6 +344,15 @@ done <<'END'
 out.csv --csv
 out.parquet --format parquet
 out.jsonl for a single file
+END
+while read -r to cure; do
+    run 2 replay $logs -t keyed --to "$to"
+    said "$cure"
+    mkdir -p "./$to"
+    run 0 replay $logs -t keyed --to "$to"
+done <<'END'
 - use krc read
 127.0.0.1:9092 krc restore
+out.db sqlite:FILE
+gs://lake/a s3://BUCKET
 END

@@ -124,8 +124,8 @@ same '--from-beginning' "$all" "$(offsets --from-beginning)"
 for where in latest @now @+10m @-1s; do
     same "-o $where" '' "$(offsets -o $where)"
 done
-expect 0 '' "krc: warning: @1760000000 is in milliseconds, which is 1970-01-21T08:53:20.000Z; for \
-seconds, use @1760000000000" read -q -d "$LOGS" -t trimmed -o @1760000000 --until 52
+expect 2 '' "krc: -o @1760000000 is in milliseconds, which is 1970-01-21T08:53:20.000Z; for \
+seconds, use @1760000000000$more" read -q -d "$LOGS" -t trimmed -o @1760000000 --until 52
 no_times='the records have no timestamps (message format before Kafka 0.10), so they cannot be found by time: use offsets instead'
 run 0 read -d "$FIXTURES/kafka-0.8.2" -t v0-none -o @2015-01-01 -f ''
 same '-o @TIME of records without one' "krc: v0-none: partition 0: $no_times" \

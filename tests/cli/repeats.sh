@@ -29,7 +29,10 @@ while read -r command; do
         URL) a=http://127.0.0.1:1 b=http://127.0.0.1:2 ;;
         *) a=$dir/a b=$dir/b ;;
         esac
-        case $flag in --html | --report | --metrics-* | --registry) status=0 ;; *) status=2 ;; esac
+        case "$command $flag" in
+        *--html | *--report | *--metrics-* | "backup --registry" | "restore --registry") status=0 ;;
+        *) status=2 ;;
+        esac
         run $status $command "$flag" "$a" "$flag" "$b" --help
         same "$command $flag twice" 1 "$(grep -c -- "$flag is given" "$dir/err")"
         run 0 $command "$flag" "$a" "$flag" "$a" --help
@@ -55,11 +58,15 @@ done
 expect 0 '3
 4' '' read -q -d "$LOGS" -t txns:0 -f '%k' -f '%o\n' -c 1 -c 2 -X client.id=a -X client.id=b \
     --store "$dir/krc.db" -g a -X group.id=a
-expect 0 4 'krc: warning: --partition is given more than once; only the last one is used' \
-    read -q -d "$LOGS" -t txns -p 0 -p 1 -c 1 -f '%o\n'
-expect 0 '' 'krc: warning: -o overrides an earlier start, in all partitions; for a range, use -o with --until' \
-    read -q -d "$LOGS" -t txns:0 --from-beginning -o end
 expect 0 3 '' read -q -d "$LOGS" -t txns:0 --from-beginning -o earliest -o e@2090-01-01 -c 1 -f %o
+
+# a second selection does not replace the first
+for flags in '-p 0 -p 1' '--from-beginning -o end' '--until 3 --until 5' '-o e@now --until 5' \
+    '--rotate 15m --rotate 1h' '--rotate 1h -X rotate.interval.ms=900000' \
+    '--partition-by day --partition-by hour'; do
+    run 2 replay -d "$LOGS" -t txns --to "$dir/to" $flags
+    same "replay $flags" 1 "$(grep -c 'given twice\|contradicts' "$dir/err")"
+done
 
 # a later file, or a flag, overrides; that is said
 echo group.id=a >"$dir/a"
@@ -68,8 +75,6 @@ one="-q -d $LOGS -t txns:0 -c 1"
 expect 0 3 'krc: warning: DIR/b overrides group.id of an earlier file' read $one --store "$dir/krc.db" -o 0 -f %o -F "$dir/a" -F "$dir/b"
 expect 0 3 '' read $one --store "$dir/krc.db" -o 0 -f %o -F "$dir/a" -F "$dir/a"
 expect 0 3 '' read $one --store "$dir/krc.db" -o 0 -f %o -g c -F "$dir/a" -F "$dir/b"
-expect 0 '' 'krc: warning: --rotate overrides rotate.interval.ms=900000' \
-    replay $one --to "$dir/to" --rotate 1h -X rotate.interval.ms=900000
-expect 0 '' 'krc: warning: --rotate 1h overrides an earlier --rotate' \
-    replay $one --to "$dir/to" --rotate 15m --rotate 1h
+echo rotate.interval.ms=900000 >"$dir/a"
+expect 0 '' '' replay $one --to "$dir/to" --rotate 1h -F "$dir/a"
 expect 2 '' "krc: --to-offset is given twice: give one target$more" offsets reset --to-offset 3 --to-offset 5

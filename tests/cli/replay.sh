@@ -197,7 +197,8 @@ same 'killed: tables' "$(sqlite3 "$dir/whole.db" .dump | cksum)" "$(sqlite3 "$db
 rm -rf "$to"
 run 3 replay -d "$LOGS" -t trimmed -o 3 --until 55 --to "$to" --account json
 same 'lost' '3 55 3 0 0 0 49 0 0' "$(account trimmed 0)"
-run 3 replay -d "$LOGS" -t trimmed -o 80 --to "$to" --account json
+run 1 replay -d "$LOGS" -t trimmed -o 80 --to "$to"
+run 3 replay -d "$LOGS" -t trimmed -o 3 --to "$to" --account json
 same 'goes on where it was' '3 90 38 0 0 0 49 0 0' "$(account trimmed 0)"
 same 'all from there' "$(seq 52 89)" "$(jq .offset "$to/trimmed-0.jsonl")"
 run 3 replay -d "$LOGS" --to "$to" --account json

@@ -47,13 +47,12 @@ refused 1 "no selected partition has that history" -d "$LOGS" --history 2
 # An application's properties must not empty a backup in silence.
 for policy in latest LARGEST by_duration:PT1S; do
     echo "auto.offset.reset=$policy" >"$dir/app"
-    run 2 replay -F "$dir/app" -b "127.0.0.1:$port" -t t --to "$dir/to" --format segment --with-groups
-    same "refused $policy" 1 "$(grep -c 'add --auto-offset-reset nearest' "$dir/err")"
-    run 0 replay -q -F "$dir/app" -d "$LOGS" -t trimmed --to "$dir/$policy"
-    same "warned of $policy" 1 "$(grep -c 'auto.offset.reset=.* leaves out' "$dir/err")"
+    run 2 replay -X "$(cat "$dir/app")" -b "127.0.0.1:$port" -t t --to "$dir/to" --format segment --with-groups
+    said 'would leave existing records out of the backup'
+    rm -rf "$dir/all"
+    run 0 replay -q -F "$dir/app" -d "$LOGS" -t trimmed --to "$dir/all" --format segment
+    same "records despite $policy" 38 "$("$KRC" read -q -d "$dir/all" -J | wc -l)"
 done
-run 0 replay -q --auto-offset-reset nearest -F "$dir/app" -d "$LOGS" -t trimmed --to "$dir/all" --format segment
-same 'the advice works' 38 "$("$KRC" read -q -d "$dir/all" -J | wc -l)"
 
 run 0 points "$dir/all" -J
 same 'no points' 1 "$(grep -c 'has no restore points' "$dir/err")"

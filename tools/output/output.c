@@ -156,6 +156,19 @@ static int open_in_bucket(struct krc_output *out, const struct krc_cluster_here 
     return krc_journals_change_setting(out->journals, KRC_CLUSTER_SETTING, out->cluster_id, error);
 }
 
+/* A borrowed file names the group of an application, whose offsets this run would move. */
+static int check_group(const krc_config *config, const krc_replay_options *options,
+                       krc_error *error)
+{
+    bool moves_group = (options->join || config->group_commit) && !options->recover;
+    if (!moves_group || krc_config_selects_group(config))
+        return KRC_OK;
+    return krc_fail(error, KRC_E_INVALID,
+                    "cannot commit to group \"%.200s\": only a properties file names it, and it "
+                    "may be an application's; name the group with -g, or set group.id in code",
+                    config->group_id);
+}
+
 int krc_output_open(struct krc_output *out, struct krc_output_kind kind, const krc_config *config,
                     const krc_replay_options *options, struct krc_field_decoder *decoder,
                     const struct krc_cluster_here *here, krc_error *error)
@@ -164,10 +177,12 @@ int krc_output_open(struct krc_output *out, struct krc_output_kind kind, const k
     out->decoder = decoder;
     out->has_avro_file = krc_output_has_avro_file(out);
     snprintf(out->cluster_id, sizeof out->cluster_id, "%s", krc_cluster_id_here(here));
+    KRC_TRY(check_group(config, options, error));
     KRC_TRY(krc_selection_new(&out->selection, config, error));
     KRC_TRY(krc_time_field_new(&out->time_field, config, error));
     KRC_TRY(krc_output_is_shared(&out->kind) ? open_in_bucket(out, here, error)
                                              : open_on_disk(out, here, error));
+    KRC_TRY(krc_output_check_range(out, here, error));
     KRC_TRY(krc_output_accept_new_schema(out, error));
     return KRC_OPTIONAL(out->kind.sink->start, out, error);
 }

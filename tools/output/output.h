@@ -87,7 +87,7 @@ struct krc_output {
 
 /*
  * Creates the output if necessary, takes the lock, opens the store, and compares this run's
- * settings with those of the first run.  Call krc_output_close even after a failure.
+ * settings and range with the output's.  Call krc_output_close even after a failure.
  */
 int krc_output_open(struct krc_output *out, struct krc_output_kind kind, const krc_config *config,
                     const krc_replay_options *options, struct krc_field_decoder *decoder,
@@ -106,6 +106,10 @@ int krc_output_recover(const struct krc_output *out, const struct krc_topic_part
 /* output/settings.c: stores the settings of a new output, or compares them with this run's. */
 int krc_output_check_settings(struct krc_output *out, const struct krc_cluster_here *here,
                               krc_error *error) KRC_MUST_USE;
+
+/* output/range.c: refuses, with KRC_E_MISMATCH, a start or an end that contradicts the output. */
+int krc_output_check_range(const struct krc_output *out, const struct krc_cluster_here *here,
+                           krc_error *error) KRC_MUST_USE;
 
 /* Stores `new_decode`, if it is set.  Call it when nothing can refuse the run any more. */
 int krc_output_accept_new_schema(struct krc_output *out, krc_error *error) KRC_MUST_USE;

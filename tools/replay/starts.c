@@ -94,7 +94,7 @@ static void warn_if_added(const struct krc_partition_writer *w, int64_t log_star
 
 static bool may_ignore_group(const struct krc_partition_writer *w)
 {
-    return *w->run->config->group_id != '\0' && w->start == KRC_STORED &&
+    return krc_config_selects_group(w->run->config) && w->start == KRC_STORED &&
            !w->tracker.stored.found && !krc_policy_of(w->run->config)->omits_start_notes;
 }
 

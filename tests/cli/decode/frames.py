@@ -80,7 +80,7 @@ def mirrored_topic(folder, registry):
     for registry.faults in ([], [(404, {"error_code": 40401})], [(404, {"error_code": 40403})]):
         same("no such subject", b"1", run(*flags).expect(0).expect_word("/contexts/.NAME").out)
     registry.resources["/contexts/.eu/schemas/ids/3"] = {"schema": record("R", n="int")}
-    same("its context", b'{"n":1}', krc(*flags, "-r", f"{registry.url}/contexts/.eu"))
+    same("its context", b'{"n":1}', krc(*flags[:-1], f"{registry.url}/contexts/.eu"))
 
 
 def schemas_stored_without_subjects(folder, registry):

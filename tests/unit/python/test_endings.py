@@ -223,7 +223,7 @@ def test_an_output_beyond_its_end(tmp_path):
         replay = "replay", "-qd", folder, "--to", tmp_path / form, "--format", form, "--until"
         assert command(*replay, 4).stderr == command(*replay, 4).stderr == ""
         assert command(*replay, 9).stderr == ""
-        assert "already goes beyond --until" in command(*replay, 4).stderr
+        assert "cannot end at offset 4" in command(*replay, 4, status=1).stderr
 
 
 def test_ignored_properties_and_changes_of_form(tmp_path):
@@ -233,16 +233,3 @@ def test_ignored_properties_and_changes_of_form(tmp_path):
     assert command(*replay, tmp_path / "quiet", "-q").stderr == ""
     said = command(*replay, tmp_path / "loud").stderr
     assert "acks, key.deserializer" in said and "valueBase64" in said
-
-
-def test_a_group_in_a_file_that_skips_nothing(brokers, tmp_path):
-    brokers.tell("create t 1")
-    produce(brokers, 10)
-    brokers.tell("trim t 0 4")
-    (file := tmp_path / "app.properties").write_text("group.id=g\n")
-    read = "read", "-qeF", file, "-b", brokers.address, "-t", "t"
-    assert command(*read).stderr == ""
-    brokers.tell("commit t 0 4")
-    assert command(*read).stderr == ""
-    brokers.tell("commit t 0 5")
-    assert "a properties file sets group.id" in command(*read).stderr

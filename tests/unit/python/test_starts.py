@@ -7,6 +7,8 @@ from subprocess import DEVNULL, PIPE, Popen
 
 import logs
 import pytest
+from krc import errors
+from krc import replay as replay_in_python
 from logs import TIME
 
 krc = functools.partial(logs.krc, text=True)
@@ -34,8 +36,9 @@ def replay(topic, tmp_path):
 
 def test_a_start_before_the_output(replay, brokers):
     assert replay("-qo", 20) == ""
-    assert "lacks offsets 0 to 19" in replay("-q", "--from-beginning")
-    assert "lacks offsets 5 to 19" in replay("-qo", 5)
+    assert "cannot start at offset 0" in replay("-q", "--from-beginning", status=1)
+    assert "began at offset 20" in replay("-qo", 5, status=1)
+    assert "lacks offsets 5 to 19" in replay("-q", "--tail", 25)
     brokers.tell("trim t 0 20")
     assert "ignored" not in replay("--from-beginning")
 
@@ -44,12 +47,13 @@ def test_a_start_before_the_output_of_a_log_directory(tmp_path):
     words = ("replay", "-qd", logs.write_log(tmp_path / "log", [logs.Record(b"v")] * 30), "--to",
              tmp_path / "out")
     assert krc(*words, "-o", 20).stderr == krc(*words, "-o", 20).stderr == ""
-    assert "lacks offsets 0 to 19" in krc(*words, "--from-beginning").stderr
+    assert "cannot start at offset 0" in krc(*words, "--from-beginning", status=1).stderr
 
 
-def test_a_later_start_is_a_warning_only_if_more_is_written(replay):
+def test_a_later_start_is_refused_only_if_more_would_be_written(replay):
     replay("--until", 10)
-    assert "continues at 10; to start at 20" in replay("-qo", 20)
+    assert "cannot start at offset 20" in replay("-qo", 20, status=1)
+    replay()
     assert replay("-qo", 20) == "" and "is ignored" in replay("-o", 20)
 
 
@@ -82,23 +86,33 @@ def test_a_store_has_only_other_groups(topic, tmp_path):
     assert "group" not in krc(*words).stderr
 
 
-def test_a_group_in_a_file(topic, tmp_path):
-    (file := tmp_path / "properties").write_text("group.id=g\n")
-    words = "read", *topic, "-eF", file
-    done = krc(*words)
-    assert len(done.stdout.split()) == 5 and "a properties file sets group.id" in done.stderr
-    assert "a properties file sets group.id" in krc(*words, "-q").stderr
-    for more in "-gg", "-ostored", "--from-beginning", "--commit":
-        assert "group.id" not in krc(*words, more).stderr
+def test_a_reset_policy_without_a_group(topic):
+    words = "read", *topic, "-qeXauto.offset.reset=latest"
+    assert "name the start with -o" in krc(*words, status=2).stderr
+    for more, count in ("-gg", 5), ("-o5", 25):
+        done = krc(*words, more)
+        assert (len(done.stdout.split()), done.stderr) == (count, "")
 
 
-def test_a_reset_policy_without_a_group(topic, tmp_path):
-    (file := tmp_path / "properties").write_text("auto.offset.reset=latest\n")
-    done = krc("read", *topic, "-qeXauto.offset.reset=latest")
-    assert len(done.stdout.split()) == 30 and "use -o latest" in done.stderr
-    assert "use -o latest" in krc("read", *topic, "-eF", file).stderr
-    for more in "-q", "-gg", "-o5":
-        assert "latest" not in krc("read", *topic, "-eF", file, more).stderr
+def test_a_replay_obeys_its_reset_policy(replay, tmp_path):
+    assert replay("-q", "--auto-offset-reset", "latest") == ""
+    assert not any(file.read_text() for file in (tmp_path / "out").glob("*.jsonl"))
+
+
+def test_a_refused_commit_fails(replay, brokers, tmp_path):
+    brokers.tell("deny-commits")
+    for _ in range(2):
+        assert "--commit has failed" in replay("-gg", "--commit", status=1)
+    assert len((tmp_path / "out/t-0.jsonl").read_text().split()) == 30
+    properties = {"bootstrap.servers": brokers.address, "group.id": "g", "commit.to.group": True}
+    with pytest.raises(errors.Error, match="GROUP_AUTHORIZATION_FAILED"):
+        replay_in_python(properties, "t", to=tmp_path / "python")
+
+
+def test_a_refusal_leaves_no_digest(topic, brokers):
+    brokers.tell("create u 1")
+    brokers.tell("deny Read t")
+    assert krc("read", *topic, "-tu", "-e", "--digest", status=1).stdout == ""
 
 
 def test_an_end_beyond_the_log(topic, tmp_path):

@@ -25,14 +25,16 @@ static bool looks_like(const struct krc_entry *entry, const struct krc_manifest_
     struct krc_file_id id;
     if (extension == NULL || own_extension == NULL || strcmp(extension, own_extension) != 0)
         return false;
-    return krc_parse_any_file_name(name, &id) < 0 || !krc_is_topic_name(id.topic, strlen(id.topic)) ||
+    return krc_parse_any_file_name(name, &id) < 0 ||
+           !krc_is_topic_name(id.topic, strlen(id.topic)) ||
            (strcmp(id.topic, file->row.topic) == 0 && id.partition == file->row.partition &&
             id.history == file->row.history && id.first_offset == file->row.first_offset);
 }
 
 /* `files` are sorted by size.  Returns NULL if the entry is listed, or is no copy. */
-static const struct krc_manifest_file *
-original_of(const struct krc_entry *entry, const struct krc_manifest_file *const *files, size_t count)
+static const struct krc_manifest_file *original_of(const struct krc_entry *entry,
+                                                   const struct krc_manifest_file *const *files,
+                                                   size_t count)
 {
     const struct krc_manifest_file *original = NULL;
     size_t low = 0;
@@ -69,10 +71,11 @@ static int report_strays(const struct krc_manifest *m, const struct krc_manifest
 }
 
 /* These files are named like the archive's own, but no commit has written them. */
-static int report_unknown_files(const struct krc_manifest *m, const struct krc_archive_checks *checks,
-                                krc_error *error)
+static int report_unknown_files(const struct krc_manifest *m,
+                                const struct krc_archive_checks *checks, krc_error *error)
 {
-    for (const struct krc_manifest_history *h = m->histories; h < m->histories + m->history_count; h++)
+    for (const struct krc_manifest_history *h = m->histories; h < m->histories + m->history_count;
+         h++)
         if (h->left_out[KRC_LEFT_UNKNOWN].count > 0 &&
             checks->selects(checks->selection, h->topic, h->partition))
             KRC_TRY(krc_report(checks->findings, KRC_FOUND_MANIFEST_OUTDATED,
