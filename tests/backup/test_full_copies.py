@@ -201,7 +201,7 @@ def test_the_history_that_a_reader_names_is_of_the_current_topic(s: Scene) -> No
         s.produce_everywhere()
     s.back_up()
     read = "read", "-d", s.archive, "-tb:1", "-f", "%k=%s@%T "
-    advice = re.search(r"archive.history=\d+", krc(*read, status=0).stderr)
+    advice = re.search(r"archive.history=\d+", krc(*read, status=3).stderr)
     assert advice
     assert krc(*read, "-X", advice[0], status=0).stdout.split() == s.cluster.log(("b", 1)).records()
 
@@ -241,7 +241,7 @@ def test_a_range_before_the_newest_copy_has_the_values_of_its_time(s: Scene) -> 
 
     time.sleep(1.05)
     s.back_up("--keep", "1s")
-    assert "overwritten" in krc("read", "-q", "-d", s.archive, "-tb", "--until", 5).stderr
+    assert "overwritten" in krc("read", "-q", "-d", s.archive, "-tb", "--until", 5, status=3).stderr
 
 
 @pytest.mark.parametrize("is_deleted", [False, True])

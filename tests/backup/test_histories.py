@@ -104,7 +104,7 @@ def test_a_committed_migration_is_corrected(twice, tmp_path):
 )
 def test_other_commands(twice, line, warnings):
     words = *line.replace("STORE", f"-gg --store {twice.folder}/db").split(), "-tt", "-d"
-    default = krc(*words, twice.archive, status=0)
+    default = krc(*words, twice.archive, status=3 if words[0] in ("read", "txns") else 0)
     chosen = krc(*words, twice.archive, "-Xarchive.history=1", status=0)
     assert default.stderr.count("archive.history=2") == warnings
     assert default.stdout == chosen.stdout and "archive.history" not in chosen.stderr

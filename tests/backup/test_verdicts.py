@@ -151,7 +151,7 @@ def test_without_a_store_the_points_show_that_a_segment_is_gone(s: Scene) -> Non
     silence_lock(s.archive)
     for path in s.files("krc.db*"):
         path.unlink()
-    krc("verify", "-d", s.archive, status=0)
+    assert "needs it up to" not in krc("verify", "-d", s.archive, status=3).stdout
     s.files("a-0/*.log")[-1].unlink()
     assert "needs it up to 4" in krc("verify", "-d", s.archive, status=3).stdout
     shutil.rmtree(s.archive / "a-0")
