@@ -442,10 +442,16 @@ static bool settled(const struct krc_source *source)
     return log_of(source)->settled && krc_reads_committed(source);
 }
 
+/* A reader that ends earlier misses nothing there, unless it waits for a transaction's marker. */
+static bool needs_end(const struct krc_folder_source *s)
+{
+    return !s->base.is_sated && (until_of(&s->base) > s->log_end || undecided(&s->base) > 0);
+}
+
 static bool remark_tail(const struct krc_folder_source *s, struct krc_event *event)
 {
     event->from = s->log_end;
-    if (krc_reader_tail_is_torn(s->reader))
+    if (krc_reader_tail_is_torn(s->reader) && needs_end(s))
         event->type = KRC_EVENT_INCOMPLETE;
     snprintf(event->message, sizeof event->message, "%s", krc_reader_tail(s->reader));
     event->kind = KRC_KIND_REMARK;
@@ -479,7 +485,7 @@ static bool remark_missing_end(const struct krc_folder_source *s, struct krc_eve
         snprintf(event->message, sizeof event->message, "offsets %lld to %lld are missing: %s",
                  (long long)s->log_end, (long long)s->checkpointed_end - 1,
                  krc_gap_decide(KRC_GAP_INSIDE, KRC_FACT_NO_MANIFEST, KRC_GAPS_AUTO)->why);
-    return s->checkpointed_end > s->log_end && !s->reported_end;
+    return s->checkpointed_end > s->log_end && !s->reported_end && needs_end(s);
 }
 
 static bool remark_below_start(const struct krc_folder_source *s, struct krc_event *event)

@@ -129,6 +129,8 @@ def test_a_log_is_shorter_than_its_checkpoints(s: Scene) -> None:
     for command in ["read"], ["replay", "--to", s.folder / "out"], ["restore", *target]:
         assert "log-unproven" in findings(*command, "-d", disk, "-t", "txns", status=3)
     krc("verify", "-d", disk, "-t", "txns", status=3)
+    for more in ["--until", 20], ["-c", 1]:
+        assert not findings("read", "-d", disk, "-t", "txns", *more, status=0)
     assert not findings("read", "-d", disk, "-t", "trimmed", status=0)
     krc("verify", "-d", disk, "-t", "trimmed", status=0)
 

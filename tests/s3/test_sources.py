@@ -410,7 +410,7 @@ def test_histories(archive, tmp_path, format):
     for count, status in ((40, 3), (50, 0)):
         write_log(tmp_path / "log", [Record(b"new")] * count, per_batch=10)
         krc("replay", *flags, "--to", path, "--new-history", status=status)
-    first = krc("read", "-q", "-d", path)
+    first = krc("read", "-q", "-d", path, status=3)
     assert len(first.stdout.split()) == 60 and b"archive.history=2" in first.stderr
     now = krc("read", "-d", path, "-X", "archive.history=2")
     assert now.stdout.split() == first.stdout.split()[:40] + [b"new"] * 10

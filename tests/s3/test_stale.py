@@ -107,7 +107,7 @@ def test_two_archives_in_one_directory(cluster, tmp_path, flags):
     target = Target(cluster)
     assert target.plan("-d", tmp_path / "both") == 12 and "no krc.db lists" in target.said
     target.plan("-d", tmp_path / "both", "--strict", status=3)
-    krc("verify", "-d", tmp_path / "both")
+    krc("verify", "-d", tmp_path / "both", status=3)
 
 
 @pytest.mark.parametrize(("format", "flag"), [("segment", "-d"), ("jsonl", "--jsonl")])

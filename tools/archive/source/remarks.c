@@ -58,13 +58,14 @@ static const char *word_for_beginning(const struct krc_manifest_history *h)
 static bool remark_later_history(const struct archive_source *s, struct krc_event *event)
 {
     const struct krc_manifest_history *h = s->copies.newest->history;
-    if (!s->copies.newest->is_default_history || !krc_has_later_records(h))
+    if (!s->copies.newest->is_default_history || h->is_newest)
         return false;
-    event->type = KRC_EVENT_INCOMPLETE;
+    bool is_left_out = krc_has_later_records(h);
+    event->type = is_left_out ? KRC_EVENT_INCOMPLETE : KRC_EVENT_NOTE;
     snprintf(event->message, sizeof event->message,
              "this is the log from before it was %s: set archive.history=%d for the current log",
              word_for_beginning(h + 1), (int)krc_number_for_newest(h));
-    event->kind = KRC_KIND_LEFT_OUT;
+    event->kind = is_left_out ? KRC_KIND_LEFT_OUT : KRC_KIND_REMARK;
     return true;
 }
 
