@@ -27,10 +27,11 @@ def test_so_does_a_repair(s, typo):
     s.repair("-ta", "-t", "^b", "--strict", status=0)
 
 
-def test_a_restore_warns_of_seconds(s):
+def test_a_restore_refuses_seconds(s):
     s.back_up()
     for flag in "-o", "--until":
-        assert "for seconds, use @1790000001000" in s.restore(flag, "@1790000001").stderr
+        done = s.restore(flag, "@1790000001", status=2)
+        assert "for seconds, use @1790000001000" in done.stderr
 
 
 def test_wrong_paths_are_blamed(s):

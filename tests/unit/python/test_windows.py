@@ -364,5 +364,6 @@ def test_a_backup_has_only_the_windows_before_its_last_run_and_in_its_history(t,
 
 
 @pytest.mark.parametrize("date", ["20261231", "202612312359", "20261231235900"])
-def test_a_date_without_hyphens_is_a_warning(t, date):
-    assert b"use @2026-12-31" in command("read", "-qett", "-b", t.address, f"-o@{date}").stderr
+def test_a_date_without_hyphens_is_refused(t, date):
+    done = command("read", "-qett", "-b", t.address, f"-o@{date}", status=2)
+    assert b"use @2026-12-31" in done.stderr
