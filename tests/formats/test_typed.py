@@ -281,7 +281,8 @@ def test_fields_that_differ_only_in_case(tmp_path, avro):
 def test_a_registry_without_decode(tmp_path, avro):
     logs = write_log(tmp_path / "logs", [Record(framed("int", 1))])
     for command in ["read"], ["replay", "--to", tmp_path / "out"]:
-        assert b"--registry has no effect" in krc(*command, "-q", "-d", logs, *avro[2:]).stderr
+        done = krc(*command, "-q", "-d", logs, *avro[2:], status=2)
+        assert b"--registry has no effect" in done.stderr
     for flags in (avro, [*avro[2:], "-X", "decode.key=avro"],
                   ["-X", f"schema.registry.url={avro[3]}"]):
         assert krc("read", "-q", "-d", logs, *flags).stderr == b""

@@ -59,7 +59,7 @@ def join_commits_despite_a_file(s):
     for value in "false", "true":
         (file := s.folder / "client.properties").write_text(f"enable.auto.offset.store={value}\n")
         said = run("read", *s.orders, "-F", file, "-g", value, "--join", "-c", 1).expect(0).err
-        same(f"the warning for {value}", value == "false", b"use -g without --join" in said)
+        same(f"a warning for {value}", False, b"warning" in said)
     same("without --join", [70], numbers(krc("read", *s.orders, "-g", "billing", "-c", 1)))
 
 

@@ -166,7 +166,9 @@ def test_an_archive_does_not_mend_an_output_that_lacks_its_start(t, tmp_path):
     t.back_up()
     t.tell("trim t 0 2")
     assert t.export("replay", T0, T0 + 9, to=tmp_path / "out") == ([2, 3], True)
-    assert t.saved("replay", T0, T0 + 9, tmp_path / "out") == ([2, 3], True)
+    window = f"-o@{T0}", f"--until=@{T0 + 9}"
+    done = command("replay", "-tt", "-d", t.backup, *window, "--to", tmp_path / "out", status=1)
+    assert b"replay into a new output" in done.stderr
     assert t.saved("replay", T0, T0 + 9) == ([0, 1, 2, 3], False)
 
 

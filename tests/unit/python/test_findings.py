@@ -548,9 +548,9 @@ def test_a_full_output_fails(verb, scene):
     assert "cannot write to standard output" in done.stderr
 
 
-def test_a_format_that_means_json_gets_a_hint(scene):
-    done = run("read", "-q", "-d", scene.logs(), "--format", "json")
-    assert done.stdout == "json" * 9 and "use -J" in done.stderr
+def test_a_format_that_means_json_is_refused(scene):
+    done = run("read", "-q", "-d", scene.logs(), "--format", "json", status=2)
+    assert done.stdout == "" and "use -J" in done.stderr
 
 
 def test_a_prune_keeps_the_points_of_an_outdated_manifest(scene):
