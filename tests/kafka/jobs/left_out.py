@@ -129,7 +129,7 @@ def an_added_partition_has_lost_records(place):
     jobs = replay, replay + "-member -g app-grown --join"
     for job in jobs:
         expect_line(place.run(job), 0)
-    place.helper("grow", "app-grown", 2)
+    place.helper("partitions", "app-grown", 2)
     place.send("app-grown", "a" * 10, 1, producer=Producer(place.settings))
     place.helper("trim", "app-grown", 1, 6)
     for job in jobs:
