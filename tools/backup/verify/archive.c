@@ -481,7 +481,8 @@ static int prove(struct proving *v)
     KRC_TRY(krc_config_set(v->config, "log.gaps", "compacted", v->error));
     KRC_TRY(check_all_histories(v));
     for (size_t i = 0; i < v->archives->count; i++)
-        KRC_TRY(krc_verify_strays(v->archives->manifests[i], &v->checks, v->error));
+        KRC_TRY(krc_verify_strays(v->archives->manifests[i], v->checks.selects, v->checks.selection,
+                                  v->checks.findings, v->error));
     KRC_TRY(check_as_backup(v));
     return v->checks.saves_result ? krc_verified_save(v->archives->manifests[0]->storage,
                                                       &(struct krc_verified_change){

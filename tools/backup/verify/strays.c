@@ -11,6 +11,8 @@
 #include "base/names.h"
 #include "base/vec.h"
 
+typedef bool selects_fn(const void *selection, const char *topic, int32_t partition);
+
 static int by_size(const void *left, const void *right)
 {
     int64_t a = (*(const struct krc_manifest_file *const *)left)->size;
@@ -71,14 +73,13 @@ static int report_strays(const struct krc_manifest *m, const struct krc_manifest
 }
 
 /* These files are named like the archive's own, but no commit has written them. */
-static int report_unknown_files(const struct krc_manifest *m,
-                                const struct krc_archive_checks *checks, krc_error *error)
+static int report_unknown_files(const struct krc_manifest *m, selects_fn *selects,
+                                const void *selection, krc_findings *findings, krc_error *error)
 {
     for (const struct krc_manifest_history *h = m->histories; h < m->histories + m->history_count;
          h++)
-        if (h->left_out[KRC_LEFT_UNKNOWN].count > 0 &&
-            checks->selects(checks->selection, h->topic, h->partition))
-            KRC_TRY(krc_report(checks->findings, KRC_FOUND_MANIFEST_OUTDATED,
+        if (h->left_out[KRC_LEFT_UNKNOWN].count > 0 && selects(selection, h->topic, h->partition))
+            KRC_TRY(krc_report(findings, KRC_FOUND_MANIFEST_OUTDATED,
                                KRC_IN_PARTITION(h->topic, h->partition), error,
                                "%s/%s is not in the list of files, but other programs read it as a "
                                "part of the archive; move it away",
@@ -86,13 +87,13 @@ static int report_unknown_files(const struct krc_manifest *m,
     return KRC_OK;
 }
 
-int krc_verify_strays(const struct krc_manifest *m, const struct krc_archive_checks *checks,
-                      krc_error *error)
+int krc_verify_strays(const struct krc_manifest *m, selects_fn *selects, const void *selection,
+                      krc_findings *findings, krc_error *error)
 {
     size_t count = 0;
     if (!m->is_whole)
         return KRC_OK;
-    KRC_TRY(report_unknown_files(m, checks, error));
+    KRC_TRY(report_unknown_files(m, selects, selection, findings, error));
     if (m->settings.has_segments)
         return KRC_OK;
     const struct krc_manifest_file **files = calloc(m->file_count + 1, sizeof *files);
@@ -100,10 +101,10 @@ int krc_verify_strays(const struct krc_manifest *m, const struct krc_archive_che
         return krc_fail_nomem(error, m->file_count * sizeof *files);
     for (const struct krc_manifest_file *f = m->files; f < m->files + m->file_count; f++)
         if (f->storage == m->storage && f->state == KRC_ARCHIVED_PRESENT && f->size > 0 &&
-            checks->selects(checks->selection, f->row.topic, f->row.partition))
+            selects(selection, f->row.topic, f->row.partition))
             files[count++] = f;
     krc_sort(files, count, sizeof *files, by_size);
-    int rc = report_strays(m, files, count, checks->findings, error);
+    int rc = report_strays(m, files, count, findings, error);
     free(files);
     return rc;
 }

@@ -2,9 +2,11 @@
 #ifndef KRC_BACKUP_VERIFY_STRAYS_H
 #define KRC_BACKUP_VERIFY_STRAYS_H
 
-#include "backup/verify/archive.h"
+#include "archive/manifest.h"
 
-int krc_verify_strays(const struct krc_manifest *manifest, const struct krc_archive_checks *checks,
-                      krc_error *error) KRC_MUST_USE;
+/* Checks the partitions for which `selects` returns true. */
+int krc_verify_strays(const struct krc_manifest *manifest,
+                      bool (*selects)(const void *selection, const char *topic, int32_t partition),
+                      const void *selection, krc_findings *findings, krc_error *error) KRC_MUST_USE;
 
 #endif
