@@ -91,7 +91,9 @@ def test_at_every_request(minio, proxy, log, fate):
         if fate == "killed":
             first.release()
         seen = prefix.contents()
-        replay(log, prefix, *BY_HOUR, "--until", 100)  # other files than the first one's
+        # It writes other files than the first one, unless that has already committed.
+        said = replay(log, prefix, *BY_HOUR, "--until", 100, status=None)
+        assert "already continues at 150" in said or prefix.offsets() == ALL[:100]
         assert not prefix.uploads()
         first.release()
         if fate == "suspended":
