@@ -61,7 +61,8 @@ static bool remark_later_history(const struct archive_source *s, struct krc_even
     if (!s->copies.newest->is_default_history || h->is_newest)
         return false;
     bool is_left_out = krc_has_later_records(h);
-    event->type = is_left_out ? KRC_EVENT_INCOMPLETE : KRC_EVENT_NOTE;
+    if (is_left_out)
+        event->type = KRC_EVENT_INCOMPLETE;
     snprintf(event->message, sizeof event->message,
              "this is the log from before it was %s: set archive.history=%d for the current log",
              word_for_beginning(h + 1), (int)krc_number_for_newest(h));
