@@ -90,6 +90,26 @@ def test_server_errors_for_some_keys_hold_up_no_others(topic, proxy, prefix, joi
     stop(follower)
 
 
+def test_throttled_writes_keep_their_buffer(topic, proxy, prefix):
+    follower, refused = topic.follow(prefix, "-Xrequest.timeout.ms=1000"), []
+    topic.arrives_in(prefix)
+
+    def throttle(request):
+        if request.command in ("GET", "HEAD"):
+            return proxy.forward(request)
+        refused.append(request.path)
+        return error(503, "SlowDown")
+
+    proxy.answer = throttle
+    topic.grow()
+    wait_until("a long wait for one key", lambda: max(map(refused.count, refused), default=0) > 6)
+    proxy.answer = proxy.forward
+    topic.arrives_in(prefix)
+    said = stop(follower).err.decode()
+    assert "waiting for the bucket" in said
+    assert not [line for line in said.splitlines() if "not archived" in line and "SlowDown" in line]
+
+
 def test_a_start_at_the_end_survives_a_refusal(topic, proxy, prefix):
     deny(proxy, lambda r: r.kind == "commit" and b"to_offset" in r.body)
     follower = topic.follow(prefix, "-o", "end")

@@ -73,7 +73,7 @@ struct s3_attempt {
     int64_t skew_ms;
     int corrections;
     size_t furthest;      /* the most bytes that one attempt has sent and received */
-    bool is_server_error; /* the last status was 5xx */
+    bool is_server_error; /* the last status was 5xx, but not 503 */
 };
 
 static int check_given_up(struct krc_s3 *s3, krc_error *error)
@@ -287,7 +287,8 @@ static int attempt(struct s3_attempt *a, krc_error *error)
     int rc = call(a, error);
     if (rc / 100 == 2 && a->is_server_error)
         a->s3->has_broken_names = false;
-    a->is_server_error = rc >= 500;
+    a->is_server_error =
+        rc >= 500 && rc != 503; /* a server that throttles says nothing about a name */
     if (rc < 0)
         KRC_TRY(check_given_up(a->s3, error));
     else
