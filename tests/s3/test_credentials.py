@@ -203,6 +203,15 @@ def test_failures(issuer, prefix, log, words, status, variables):
     assert words in said and "hush" not in said and not issuer.used
 
 
+@pytest.mark.parametrize("code", ["InvalidIdentityToken", "IDPCommunicationError"])
+def test_a_passing_refusal_of_a_web_identity(issuer, prefix, log, code):
+    issuer.use(WEB)
+    refusals = [error(400, code)] * 2
+    issuer.answer = lambda r: refusals.pop() if refusals else issuer.serve(r)
+    replay(log, prefix)
+    assert not refusals and set(issuer.used) == {issuer.used[0]}
+
+
 def test_renewal_before_expiry(issuer, proxy, prefix, log):
     issuer.use(CONTAINER)
     issuer.seconds, issuer.issued = 4, 0

@@ -17,6 +17,7 @@
 #include "kafka/security/token_command.h"
 
 enum { AGENT_MS = 2000, SLOW_AGENT_MS = 10000, STS_MS = 10000 };
+enum { TOKEN_ATTEMPTS = 4, TOKEN_PAUSE_MS = 200, PAUSE_SLICE_MS = 20 };
 
 /* ---- Keys ------------------------------------------------------------------------------------ */
 
@@ -222,10 +223,32 @@ static int ask_sts(struct aws_inquiry *q, const struct krc_aws_role *role, krc_e
     return from_xml(s, krc_built_bytes(&q->response.body), error);
 }
 
+static bool rejects_token(const struct aws_inquiry *q)
+{
+    char code[64];
+    return krc_xml_text(krc_built_bytes(&q->response.body), "Code", code, sizeof code) &&
+           strcmp(code, "InvalidIdentityToken") == 0;
+}
+
+static int pause_for_sts(const struct krc_aws_search *s, int ms, krc_error *error)
+{
+    for (; ms > 0 && !krc_is_interrupted(&s->interrupt); ms -= PAUSE_SLICE_MS)
+        nanosleep(&(struct timespec){.tv_nsec = PAUSE_SLICE_MS * 1000000L}, NULL);
+    return krc_check_interrupt(&s->interrupt, "getting AWS credentials", error);
+}
+
+/* STS also rejects a valid token if it cannot get the issuer's keys in time.  So AWS's SDKs try a few
+ * times, and only then believe it. */
 int krc_aws_from_role(struct krc_aws_search *s, const struct krc_aws_role *role, krc_error *error)
 {
-    struct aws_inquiry q = {s, "STS", .silence_ms = STS_MS};
-    return end_inquiry(&q, ask_sts(&q, role, error));
+    for (int failures = 0;; failures++) {
+        struct aws_inquiry q = {s, "STS", .silence_ms = STS_MS};
+        int rc = ask_sts(&q, role, error);
+        if (rc != KRC_E_REFUSED || !rejects_token(&q) || failures + 1 == TOKEN_ATTEMPTS)
+            return end_inquiry(&q, rc);
+        end_inquiry(&q, rc);
+        KRC_TRY(pause_for_sts(s, TOKEN_PAUSE_MS << failures, error));
+    }
 }
 
 /* ---- Containers and instances ---------------------------------------------------------------- */
