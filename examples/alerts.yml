@@ -34,6 +34,15 @@ groups:
         annotations:
           summary: "a service has set records aside; see its log and its table of bad records"
 
+      - alert: KrcWrongValues
+        expr: increase(krc_partition_null_fields_total[1h]) > 0
+          or increase(krc_partition_wrong_values_total[1h]) > 0
+          or (krc_partition_null_fields_total > 0 unless krc_partition_null_fields_total offset 1h)
+          or (krc_partition_wrong_values_total > 0 unless krc_partition_wrong_values_total offset 1h)
+        labels: {severity: warning}
+        annotations:
+          summary: "krc has written null or wrong values; see its messages"
+
       - alert: KrcNotFetching
         expr: krc_partition_fetch_age_seconds > 300
         labels: {severity: warning}

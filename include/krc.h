@@ -577,7 +577,7 @@ enum krc_level {
     X(KRC_KIND_PROPERTY_IGNORED, KRC_LEVEL_WARNING, "a property is set, but has no effect")      \
     X(KRC_KIND_EVENTS_DROPPED, KRC_LEVEL_WARNING, "events were dropped before they were read")   \
     X(KRC_KIND_STORE_UPGRADED, KRC_LEVEL_WARNING, "older versions cannot open the store now")    \
-    X(KRC_KIND_NULL_ROWS, KRC_LEVEL_WARNING, "rows have null for a key or value that exists")    \
+    X(KRC_KIND_NULL_ROWS, KRC_LEVEL_WARNING, "keys, values or their fields are not decoded")     \
     X(KRC_KIND_NO_TOPIC_ID, KRC_LEVEL_INFO, "a recreated topic would not be noticed")            \
     X(KRC_KIND_COLUMNS_CHANGED, KRC_LEVEL_WARNING, "a topic's columns have changed")             \
     X(KRC_KIND_SMALL_FILES, KRC_LEVEL_WARNING, "late records make mostly tiny files")            \
@@ -602,7 +602,8 @@ enum krc_level {
     X(KRC_KIND_DELIMITER_IN_VALUE, KRC_LEVEL_WARNING, "a raw value contains the delimiter")      \
     X(KRC_KIND_NO_TIME, KRC_LEVEL_WARNING, "values have no time in partition.time.field")        \
     X(KRC_KIND_NOT_AS_ASKED, KRC_LEVEL_WARNING, "the result differs from what was asked for")    \
-    X(KRC_KIND_END_INCOMPLETE, KRC_LEVEL_ERROR, "a run has ended, but has left records out")
+    X(KRC_KIND_END_INCOMPLETE, KRC_LEVEL_ERROR, "a run has ended, but has left records out")     \
+    X(KRC_KIND_FIELDS_DROPPED, KRC_LEVEL_WARNING, "values have fields that their schema lacks")
 
 enum krc_kind {
 #define KRC_KIND_ENUM(name, level, text) name,
@@ -1799,7 +1800,8 @@ typedef struct krc_replay_options {
  *   - KRC_E_NO_SPACE: the disk is full.  Nothing is lost, so call again when there is space.
  *   - KRC_E_CORRUPT: a batch is corrupt, or the output is shorter than what was committed.
  *   - KRC_E_INCOMPLETE: all else is written and committed, but records are left out, as described for
- *     KRC_PRESENT_END.
+ *     KRC_PRESENT_END.  Or this call has written a key or value that it could not decode in full, or
+ *     a raw value that contains the delimiter.  The next call continues after those records.
  *   - KRC_E_INVALID: the options conflict, or a topic name is not valid.
  */
 KRC_API int krc_replay(const krc_config *config, const krc_replay_options *options,
@@ -2170,10 +2172,13 @@ KRC_API int krc_arrow_preview(krc_arrow *arrow, const struct krc_batch_info *inf
 /*
  * Adds the records of a batch, as krc_batch_spans describes them.
  *   - KRC_E_MISMATCH with the kind KRC_KIND_NULL_ROWS: a record cannot be decoded, does not fit the
- *     columns, or has fields that its .proto file does not declare.  The error names one
- *     such record.  All records are added nevertheless, so you may
- *     continue: what is missing is null, and "key_bytes" or "value_bytes" contains the data.  With
- *     "arrow.strict=false", this is no error.
+ *     columns, or has fields that its schema file does not declare.  The error names one such
+ *     record.  All records are added nevertheless, so you may continue: what is missing is null,
+ *     and "key_bytes" or "value_bytes" contains the data.
+ *   - KRC_E_CORRUPT with the kind KRC_KIND_UNUSABLE_SCHEMA: the same for a record whose schema id
+ *     avro:FILE does not accept.
+ *
+ * With "arrow.strict=false", neither is an error.
  */
 KRC_API int krc_arrow_add(krc_arrow *arrow, const struct krc_batch_info *info, const uint8_t *data,
                           const struct krc_record_spans *spans, krc_error *error) KRC_MUST_USE;

@@ -24,6 +24,9 @@ static enum krc_found found_of_note(const struct krc_event *event)
         return KRC_FOUND_GAP_UNPROVEN;
     case KRC_KIND_NULL_ROWS:
         return KRC_FOUND_NULL_FIELDS;
+    case KRC_KIND_FIELDS_DROPPED:
+    case KRC_KIND_DELIMITER_IN_VALUE:
+        return KRC_FOUND_VALUES_WRONG;
     case KRC_KIND_COLUMNS_CHANGED:
         return KRC_FOUND_COLUMNS_CHANGED;
     case KRC_KIND_END_INCOMPLETE:
@@ -56,7 +59,6 @@ static enum krc_found found_of_note(const struct krc_event *event)
     case KRC_KIND_UNUSABLE_SCHEMA:
     case KRC_KIND_SCHEMA_WARNING:
     case KRC_KIND_LIKELY_BUG:
-    case KRC_KIND_DELIMITER_IN_VALUE:
     case KRC_KIND_NO_TIME:
     case KRC_KIND_NOT_AS_ASKED:
         break;

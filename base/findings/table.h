@@ -129,12 +129,13 @@
       "Read the range into a new output from an archive, or after the backup's next run. To " \
       "accept what remains, start at the beginning. For regular exports, continue one replay.") \
     X(NULL_FIELDS, "null-fields", INCOMPLETE, \
-      "A key or value could not be decoded, or a field did not fit its column, so it is null. " \
-      "A row of a table still contains the original bytes.", \
-      "Select the rows in which value_error or key_error is set. It says what went wrong.") \
+      "A key or value could not be decoded, or a field did not fit its column. The output " \
+      "contains the original bytes instead.", \
+      "Select the records in which value_error or key_error is set (in JSON lines, valueError or " \
+      "keyError). It says what went wrong.") \
     X(VALUES_WRONG, "values-wrong", INCOMPLETE, \
-      "The output does not show some records as they are: an outdated schema file has dropped " \
-      "their fields, or a raw value contains the delimiter.", \
+      "The output does not show some records as they are: their schema is missing some of their " \
+      "fields, or a raw value contains the delimiter.", \
       "Use the current schema or another format, and write those records to a new output.") \
     X(PARTITION_MISSING, "partition-missing", INCOMPLETE, \
       "A log directory or a backup is missing a partition that its own metadata lists.", \

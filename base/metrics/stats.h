@@ -34,6 +34,15 @@ static inline void krc_stats_add(krc_stats *row, enum krc_stat stat, int64_t mor
         atomic_fetch_add_explicit(&row->values[stat], more, memory_order_relaxed);
 }
 
+/* Adds to a partition's counter, for a caller that does not keep the row.  `stats` may be NULL. */
+static inline void krc_stats_count(krc_stats *stats, const char *topic, int32_t partition,
+                                   enum krc_stat stat, int64_t more)
+{
+    krc_stats *row;
+    if (krc_stats_partition(stats, topic, partition, &row, NULL) >= 0)
+        krc_stats_add(row, stat, more);
+}
+
 static inline void krc_stats_set(krc_stats *row, enum krc_stat stat, int64_t value)
 {
     if (row != NULL)

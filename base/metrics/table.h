@@ -93,8 +93,10 @@ enum krc_stat_kind { KRC_KIND_COUNTER, KRC_KIND_SUM, KRC_KIND_GAUGE, KRC_KIND_AG
     X(SINK_UNCOMMITTED, GAUGE, "krc_sink_uncommitted_bytes", "bytes",                              \
       "Output of a replay that is not durable yet, before compression.")                           \
     X(NULL_FIELDS, COUNTER, "krc_partition_null_fields_total", "",                                 \
-      "Fields, keys and values that are null in Parquet or Arrow, because they could not be "      \
-      "decoded or did not fit their columns.")                                                     \
+      "Keys and values that could not be decoded, and fields that did not fit their columns.")     \
+    X(WRONG_VALUES, COUNTER, "krc_partition_wrong_values_total", "",                               \
+      "Keys and values that were written without some of their fields, and raw values that "       \
+      "contain the delimiter.")                                                                    \
     X(HEALTH, GAUGE, "krc_sink_health", "",                                                        \
       "Of a following replay: 0 it writes, 1 it waits for a fault to pass, 2 it has failed.")      \
     X(DURABLE_TIME, GAUGE, "krc_sink_commit_timestamp_seconds", "seconds",                         \

@@ -3,6 +3,7 @@ import ctypes
 import threading
 from collections.abc import Callable
 
+from . import errors
 from ._calls import Config, call
 from ._freeing import when_freed
 from ._lists import arrow_stream
@@ -19,6 +20,13 @@ Schema._fields_ = [
     ("children", ctypes.POINTER(ctypes.POINTER(Schema))), ("dictionary", ctypes.c_void_p),
     ("release", ctypes.CFUNCTYPE(None, ctypes.POINTER(Schema))), ("private_data", ctypes.c_void_p),
 ]
+
+
+def schema_error_of(failure: errors.Error) -> errors.SchemaError:
+    """For a record whose schema id avro:FILE does not accept."""
+    error = errors.SchemaError(str(failure))
+    vars(error).update(vars(failure))
+    return error
 
 
 class Builder:

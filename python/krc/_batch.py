@@ -9,7 +9,7 @@ from collections.abc import Callable
 from typing import Any, overload
 
 from . import _native, errors
-from ._arrow import Builder
+from ._arrow import Builder, schema_error_of
 from ._calls import Config, address, call
 from ._lists import BatchBase, DecoderBase, Record, use_library
 from ._native import lib
@@ -129,6 +129,10 @@ class Batch(BatchBase):
             return builder.stream(lambda: self._pass_to(lib.krc_arrow_add, builder), at_once=True)
         except errors.MismatchError as error:
             offset, why = error.offset, error
+        except errors.CorruptError as error:
+            if error.kind is errors.SchemaError.kind:
+                raise schema_error_of(error) from None
+            raise
         for record in (one for one in self if one.offset == offset):  # a bad one raises here
             for name, decode in (b"key", record.decoded_key), (b"value", record.decoded_value):
                 if lib.krc_config_get(builder.config.pointer, b"decode." + name) != b"bytes":

@@ -6,7 +6,7 @@ from datetime import datetime
 
 from . import _native, errors
 from ._absent import absent_partitions
-from ._arrow import Builder
+from ._arrow import Builder, schema_error_of
 from ._calls import ROUTINE, Config, Path, Properties, borrowed, topic_names
 from ._consumer import Consumer
 from ._findings import Findings
@@ -196,6 +196,8 @@ class Reading:
         return code == 1
 
     def report_failure(self, failure: errors.Error) -> None:
+        if failure.kind is Kind.UNUSABLE_SCHEMA:
+            raise schema_error_of(failure)
         if failure.kind is Kind.NULL_ROWS:
             raise errors.IncompleteError(f"{failure}; to get null there, pass allow_loss=True")
         if not (is_incomplete_end(failure) or isinstance(failure, errors.LostError)):

@@ -116,6 +116,7 @@ class Kind(enum.Enum):
     NO_TIME = 39
     NOT_AS_ASKED = 40
     END_INCOMPLETE = 41
+    FIELDS_DROPPED = 42
 
 
 @dataclass(frozen=True)

@@ -268,14 +268,14 @@ def test_a_field_that_the_proto_file_does_not_declare_raises(tmp_path):
     (proto := tmp_path / "m.proto").write_text('syntax = "proto3"; message M { int32 a = 1; }')
     write_log(tmp_path / "logs", [Record(b"\x08\1"), Record(b"\x08\2\x10\3")], per_batch=2)
     properties = {"log.dirs": tmp_path / "logs", "decode.value": f"bare-protobuf:{proto}:M"}
-    with pytest.raises(BaseException, match="offset 1 .*does not declare.*allow_loss=True"):
+    with pytest.raises(BaseException, match="offset 1 .*get no columns.*allow_loss=True"):
         pyarrow.table(krc.read(properties, "t"))
     table = pyarrow.table(krc.read(properties, "t", allow_loss=True))
     assert table["value_bytes"].to_pylist() == [None, b"\x08\2\x10\3"]
     with krc.Consumer(properties) as strict, krc.Consumer(properties | LENIENT) as lenient:
         strict.subscribe("t")
         lenient.subscribe("t")
-        with pytest.raises(krc.errors.MismatchError, match=r"offset 1 .*does not declare"):
+        with pytest.raises(krc.errors.MismatchError, match=r"offset 1 .*get no columns"):
             pyarrow.table(*strict)
         assert values(*lenient) == [{"a": 1}, {"a": 2}]
 

@@ -242,7 +242,7 @@ def test_the_converter_stops_sending_schemas(topic):
     first = enveloped(id=(INT32, 1), price=(price, "BNI="), x=(INT64, 1))
     second = enveloped(id=(INT32, 2), x=(INT64 | {"name": CONNECT + "Timestamp"}, 1000))
     plain = [b'{"id":3,"price":"BNI="}', b'{"id":4,"x":1000}', b'{"ping":1}', b"null"]
-    said = topic.write([first, second, *plain]).replay("-q", "--portable", *EACH)
+    said = topic.write([first, second, *plain]).replay("-q", "--portable", *EACH, status=3)
     assert said.count("some values have no schema") == 1
     assert query(topic, "value.id, value.price, value_bytes, value_error")[2:] == [
         (3, Decimal("12.34"), plain[0], None),
@@ -272,7 +272,8 @@ def test_each_topic_has_a_finding_and_a_metric(topic):
     for name, values in {"t-0": [bad, bad], "u-0": [bad], "v-0": [enveloped(a=(INT32, 1))]}.items():
         write_log(topic.logs, [*map(Record, values)], name)
     metrics = topic.work / "metrics"
-    said = topic.replay("-q", "--portable", "--log-format", "json", "--metrics-file", metrics)
+    said = topic.replay("-q", "--portable", "--log-format", "json", "--metrics-file", metrics,
+                        status=3)
     found = sorted((it["finding"], it["topic"]) for it in map(json.loads, said.splitlines()))
     assert found == [("null-fields", "t"), ("null-fields", "u")]
     for name, count in ("t", 4), ("u", 2), ("v", 0):
@@ -281,7 +282,8 @@ def test_each_topic_has_a_finding_and_a_metric(topic):
 
 
 def test_a_long_list_of_faults_says_what_it_leaves_out(topic):
-    topic.write([enveloped(**{f"f{i}": (INT32, "x") for i in range(30)})]).replay("--portable")
+    topic.write([enveloped(**{f"f{i}": (INT32, "x") for i in range(30)})])
+    topic.replay("--portable", status=3)
     *named, rest = query(topic, "value_error")[0].split("; ")
     assert named == [f"value.f{i}: it is not an integer of 32 bits" for i in range(len(named))]
     assert rest == f"and {30 - len(named)} more"

@@ -19,8 +19,10 @@ def object_of(**properties):
 
 
 def decoded(topic, values, what="value"):
-    topic.write(values, per_batch=100).replay("--portable")
+    output = "--to", topic.out, "--format=parquet", "--portable", *topic.decode
+    done = krc("replay", "-d", topic.write(values, per_batch=100).logs, *output, status=None)
     has_errors = any(query(topic, "value_error"))
+    assert done.returncode == (3 if has_errors else 0), done.stderr
     assert streamed(topic, portable=True, has_errors=has_errors) == query(topic)
     return query(topic, what)
 
@@ -184,7 +186,7 @@ def test_a_schema_in_files(topic):
     assert 'it has no "properties"' in topic.replay("--portable", status=2)
     main.write_text(json.dumps(object_of(b={"$ref": "./b.json"})))
     assert "b.json: No such file" in topic.replay("--portable", status=1)
-    for schema, status in (INTEGER, 0), (INTEGER | {"minimum": 0}, 0), (STRING, 1):
+    for schema, status in (INTEGER, 3), (INTEGER | {"minimum": 0}, 0), (STRING, 1):
         part.write_text(json.dumps(object_of(n=schema)))
         topic.replay("--portable", status=status)
     assert query(topic) == [{"b": {"n": 1}}]

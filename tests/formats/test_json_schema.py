@@ -1,4 +1,4 @@
-"""Each field that a JSON Schema declares gets a column, or a warning that names it."""
+"""Each field that a JSON Schema declares gets a column, or a note that names it."""
 
 import json
 import os
@@ -96,7 +96,7 @@ def test_choices_give_one_field_all_their_types(topic, declare):
 
 def test_a_record_that_is_a_choice(topic):
     """In a registry its column has been text, and it stays so."""
-    said = topic.write([topic.json({"oneOf": [A, B]})({"a": 1})]).replay("-q", "--portable")
+    said = topic.write([topic.json({"oneOf": [A, B]})({"a": 1})]).replay("--portable")
     assert (omitted(said), query(topic)) == (["a", "b"], ['{"a":1}'])
     in_file(topic, {"oneOf": [A, B]})
     assert streamed(topic, portable=True) == [{"a": 1, "b": None}]
@@ -138,7 +138,8 @@ def test_numbers_keep_their_column_if_strings_are_allowed_later(topic):
 )
 def test_integers_beyond_64_bits(topic, declare, limit, value):
     write = declare(object_of(n=INTEGER | limit, after=INTEGER | {"maximum": 2**63 - 1}))
-    topic.write([write({"n": n, "after": 1}) for n in (value, 5, "AAAA")]).replay("--portable")
+    topic.write([write({"n": n, "after": 1}) for n in (value, 5, "AAAA")])
+    topic.replay("--portable", status=3)
     assert query(topic, "value, value_error IS NULL") == [
         ({"n": None, "after": 1, "n__decimal_38_0": value}, True),
         ({"n": 5, "after": 1, "n__decimal_38_0": 5}, True),
@@ -164,7 +165,7 @@ def test_a_registry_opens_no_file_and_no_url_is_fetched(topic):
     write = topic.json(
         object_of(**{f"f{i}": A | {"allOf": [{"$ref": it}]} for i, it in enumerate(references)})
     )
-    said = topic.write([write({"f0": {"a": 1}})]).replay("-q", "--portable")
+    said = topic.write([write({"f0": {"a": 1}})]).replay("--portable")
     assert omitted(said) == [
         f"f{i} (what it has from the unknown $ref {it})" for i, it in enumerate(references)
     ]
@@ -199,10 +200,10 @@ def nested(depth):
     ],
     ids=range(12),
 )
-def test_a_warning_names_the_others(topic, declare, schema, names):
-    said = topic.write([declare(schema)({})] * 2).replay("-q", "--portable", "--log-format", "json")
+def test_a_note_names_the_others(topic, declare, schema, names):
+    said = topic.write([declare(schema)({})] * 2).replay("--portable", "--log-format", "json")
     assert omitted(said) == names
-    assert {json.loads(line)["finding"] for line in said.splitlines()} <= {"left-out"}
+    assert {json.loads(line)["level"] for line in said.splitlines()} == {"info"}
 
 
 def test_references_cannot_make_a_schema_endless(topic):
@@ -229,7 +230,7 @@ def is_held(value, found):
 @pytest.mark.parametrize("name", MODELS)
 def test_models_of_pydantic(topic, name):
     in_file(topic, MODELS[name]["schema"])
-    said = topic.write([it.encode() for it in MODELS[name]["records"]]).replay("-q", "--portable")
+    said = topic.write([it.encode() for it in MODELS[name]["records"]]).replay("--portable")
     assert omitted(said) == (["pair.item", "pair.price"] if name.startswith("Order") else [])
     assert query(topic, "value_bytes") == [None, None]
     for value, row in zip(map(json.loads, MODELS[name]["records"]), query(topic), strict=True):

@@ -27,17 +27,18 @@ def read(work, values, type, *flags, status=0):
     return [*map(json.loads, run.stdout.splitlines())], run.stderr.decode()
 
 
-def to_parquet(work, values, type):
+def to_parquet(work, values, type, status=0):
     write_log(work / "logs", [Record(value) for value in values])
     krc("replay", "-d", work / "logs", "--to", work / "out", "--format", "parquet", "--decode",
-        f"value={type}")
+        f"value={type}", status=status)
     return parquet_files(work / "out")
 
 
-def by_registry(work, text, values):
+def by_registry(work, text, values, status=3):
     with Registry() as registry:
         registry.add(7, text, schemaType="PROTOBUF")
-        rows, _ = read(work, [FRAME + v for v in values], "protobuf:registry", "-r", registry.url)
+        rows, _ = read(work, [FRAME + v for v in values], "protobuf:registry", "-r", registry.url,
+                       status=status)
     return [row.get("value", row.get("valueError")) for row in rows]
 
 
@@ -67,7 +68,7 @@ def test_damaged_messages_are_decoded_or_kept(tmp_path, samples):
         data = bytearray(message.SerializeToString(deterministic=True))
         data[rng.randrange(len(data))] = rng.randrange(256)
         values.append(bytes(data))
-    rows, said = read(tmp_path, values, ALL)
+    rows, said = read(tmp_path, values, ALL, status=3)
     failed = [(row, data) for row, data in zip(rows, values, strict=True) if "valueError" in row]
     assert 1000 < len(failed) < 9000 and f"{len(failed)} values could not be decoded" in said
     assert all(base64.b64decode(row["valueBase64"]) == data for row, data in failed)
@@ -108,7 +109,7 @@ def test_the_shortcut_agrees_with_libprotobuf(tmp_path):
         start, end = sorted(rng.choices(range(len(data)), k=2))
         values += [data[:end], data[:start] + data[end:], data[:end] + data[start:],
                    data[:end] + rng.choice([b"\x80", b"\xff"]) * rng.randint(1, 10) + data[end:]]
-    files = to_parquet(tmp_path, values + [b"\xf8\x07\x01" + data for data in values], ALL)
+    files = to_parquet(tmp_path, values + [b"\xf8\x07\x01" + data for data in values], ALL, 3)
     rows = connect().execute("SELECT value::VARCHAR, value_error FROM read_parquet(?)",
                              [files]).fetchall()
     assert sum(value is None for value, _ in rows) < len(values)
@@ -154,7 +155,7 @@ def test_logical_columns(tmp_path):
     good = (nested(1, b"\x08\xe8\x0f\x10\x02\x18\x1d") + nested(2, b"\x08\x17\x18\x3b") +
             nested(3, b"\x0a\x02\x04\xd2\x18\x02") + nested(4, b"\x08\x01\x10\xe8\x07"))
     bad = [nested(1, b"\x08\xe7\x0f\x10\x02\x18\x1d"), nested(4, b"\x08\xff\xff\xff\xff\x7f")]
-    files = to_parquet(tmp_path, [good, *bad], f"bare-protobuf:{tmp_path}/a.proto:A")
+    files = to_parquet(tmp_path, [good, *bad], f"bare-protobuf:{tmp_path}/a.proto:A", 3)
     rows = by_pyarrow(files)
     assert rows[0]["value"] == {"day": date(2024, 2, 29), "clock": time(23, 0, 59),
                                 "price": "12.34",
@@ -179,9 +180,9 @@ def test_files_that_registries_do_not_store(tmp_path):
 
 def test_unknown_fields_are_reported_and_kept(tmp_path):
     data = All(a_int32=1).SerializeToString() + b"\xf8\x07\x01"
-    rows, said = read(tmp_path, [data], ALL)
+    rows, said = read(tmp_path, [data], ALL, status=3)
     assert rows[0]["value"] == {"a_int32": 1} and "fields that their schema lacks" in said
-    row, = by_duckdb(to_parquet(tmp_path, [data], ALL))
+    row, = by_duckdb(to_parquet(tmp_path, [data], ALL, 3))
     assert (row["value"]["a_int32"], row["value_bytes"]) == (1, data)
 
 

@@ -54,7 +54,8 @@ def test_a_stored_column_has_the_unit_of_its_records(begun, old):
 
 
 def test_an_archive_keeps_the_columns_of_its_schema_file(begun):
-    said = begun.write(orders_with_choices(begun)).replay("--portable", to="orders_with_choices")
+    begun.write(orders_with_choices(begun))
+    said = begun.replay("--portable", to="orders_with_choices", status=3)
     assert "get no columns: card, cash;" in said
     assert joined(begun, "orders_with_choices", "value.state") == ['"paid"', '"open"']
 
@@ -75,8 +76,12 @@ def test_a_stored_column_keeps_both_timestamps_of_its_unit(topic):
 
 def test_an_archive_without_additional_properties_stays_so(topic):
     shutil.unpack_archive(RELEASES / "414b8e9b-counts.tar.xz", topic.work)
-    assert "get no columns: *;" in topic.write(counts_by_name(topic) * 2).replay("--portable")
+    said = topic.write(counts_by_name(topic) * 2).replay("--portable", status=3)
+    assert "get no columns: *;" in said and "--new-schema" in said
     assert joined(topic, "out", "value") == [{"all": 3, "new": 1}] * 2
+    for count, flags in (3, ["--new-schema"]), (4, []):
+        topic.write(counts_by_name(topic) * count).replay("--portable", *flags)
+    assert joined(topic, "out", "value.additionalProperties") == [None] * 2 + [{"red": 2}] * 2
 
 
 def test_the_column_of_additional_properties_is_continued(topic):

@@ -161,17 +161,16 @@ def test_a_second_id(tmp_path, frame, format):
         (folder := tmp_path / str(len(steps))).mkdir()
         replay = Replay(folder, "avro:{}", "--format", format, "--rotate", 1)
         replay.declare(FIRST)
-        warnings = []
         for count in steps:
             replay.values = values[:count]
-            warnings.append(replay.run().count("more than one schema"))
-        assert warnings == ([1] if steps == [4] else [0, 1, 0, 1])
+            assert ("second schema id" in replay.run(status=0 if count % 2 else 3)) != count % 2
         outputs.append(contents(replay.out))
     assert outputs[0] == outputs[1]
     if format == "parquet":
         assert replay.select("value_bytes") == [None, values[1], None, values[3]]
-    said = krc("read", "-qd", folder / "logs", "--decode", f"value=avro:{replay.file}").stderr
-    assert said.count(b"more than one schema") == 1
+        assert replay.select("value.qty") == [2, None, 3, None]
+    read = krc("read", "-qJd", folder / "logs", "--decode", f"value=avro:{replay.file}", status=3)
+    assert ["value" in json.loads(line) for line in read.stdout.splitlines()] == [True, False] * 2
 
 
 def test_records_of_the_former_schema_keep_their_bytes(tmp_path):
@@ -182,12 +181,6 @@ def test_records_of_the_former_schema_keep_their_bytes(tmp_path):
     replay.declare(second := {"cents": 500, "discount": 10})
     replay.add(1, FIRST)
     replay.add(2, second)
-    assert "more than one schema" in replay.run("--new-schema")
+    assert "former schema file" in replay.run("--new-schema", status=3)
     assert replay.select("value_bytes") == [None, replay.values[1], None]
-
-
-@pytest.mark.parametrize("flags, warnings", [((), 1), (("-D", r"\x00"), 0)])
-def test_a_raw_value_with_the_delimiter(tmp_path, flags, warnings):
-    logs = write_log(tmp_path / "logs", [Record(json.dumps(FIRST, indent=2).encode())] * 7)
-    said = krc("replay", "-qd", logs, "--to", tmp_path / "out", "--format=raw", *flags).stderr
-    assert said.count(b"contains the delimiter") == warnings
+    assert replay.select("value.cents") == [500, None, 500]

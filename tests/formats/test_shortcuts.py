@@ -47,7 +47,7 @@ def test_damage_inside_a_run_of_avro(topic):
     frame, tail = topic.registry.register("t-value", json.dumps(schema)), b"\x14" + b"z" * 10
     invalid = [b"\2" + zigzag(2**31) + b"\0", b"\4\0", b"\1\0", b"\0\x7e", b"\0\1"]
     records = [frame + b"\2" + it + tail for it in [*invalid, b"\0\2\xff", b"\x82\0\2\2c"]]
-    topic.write(records).replay()
+    topic.write(records).replay(status=3)
     assert query(topic, "value, value_bytes") == [(None, it) for it in records[:5]] + [
         ({"a": 1, "b": None, "c": None, "d": "z" * 10}, records[5]),
         ({"a": 1, "b": 1, "c": "c", "d": "z" * 10}, None)]
@@ -74,7 +74,7 @@ def test_runs_of_members_in_json(topic):
             return value if isinstance(value, str) else None
         return value if isinstance(value, int | float) and value < 2**63 else None
     texts = [text() for _ in range(1000)]
-    topic.write([write(it.encode()) for it in texts], per_batch=100).replay("--portable")
+    topic.write([write(it.encode()) for it in texts], per_batch=100).replay("--portable", status=3)
     for it, row in zip(texts, query(topic), strict=True):
         try:
             value = json.loads(it)

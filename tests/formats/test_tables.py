@@ -275,7 +275,8 @@ def stray_and_usual(topic, type):
 @pytest.mark.parametrize("jobs", [1, 2])
 def test_a_stray_first_record_is_outvoted(topic, type, jobs):
     stray, usual = stray_and_usual(topic, type)
-    topic.write([stray], [usual] * 100, per_batch=100).replay("--portable", *EACH, "--jobs", jobs)
+    topic.write([stray], [usual] * 100, per_batch=100)
+    topic.replay("--portable", *EACH, "--jobs", jobs, status=3)
     assert query(topic, "value.x", f"FROM '{parquet_files(topic.out)[1]}'") == [7] * 100
 
 
@@ -283,7 +284,8 @@ def test_a_stray_first_record_is_outvoted(topic, type, jobs):
 def test_an_earlier_run_is_not_outvoted(topic, type):
     first, other = stray_and_usual(topic, type)
     topic.write([first]).replay("--portable", *EACH)
-    said = topic.write([first], [first], [other] * 500, per_batch=500).replay("--portable", *EACH)
+    topic.write([first], [first], [other] * 500, per_batch=500)
+    said = topic.replay("--portable", *EACH, status=3)
     assert "get no columns, because the archive began with another type" in said
     assert len({pyarrow.parquet.read_schema(it).field("value").type
                 for it in parquet_files(topic.out)}) == 1
@@ -333,7 +335,8 @@ def test_a_field_of_avro_fails(topic, form, type, bad, value, why):
     topic.type = "avro"
     frame = topic.registry.register("t-value", json.dumps(record("R", a="int", x=type, z="string")))
     data = frame + b"\2" + bad + b"\2z"
-    assert "null in place of a field" in topic.write([data, None, data]).replay("-q", *form)
+    topic.write([data, None, data])
+    assert "null in place of a field" in topic.replay("-q", *form, status=3)
     for row in query(topic, "value, value_bytes, value_error")[::2]:
         assert row[:2] == ({"a": 1, "x": value, "z": "z"}, data)
         assert row[2].startswith("value.x: ") and why in row[2]
@@ -348,7 +351,7 @@ def test_a_field_of_protobuf_fails(topic, form, order):
         message A { google.protobuf.Timestamp t = 1; google.protobuf.Any x = 2; int32 n = 3; }""")
     values = [a(b"".join([bad, field(3, 7)][::order])) for bad in [
         field(1, field(1, -62135596800)), field(2, field(1, b"x/B")), field(1, field(2, 1001))]]
-    said = topic.write(values).replay(*form)
+    said = topic.write(values).replay(*form, status=3)
     assert ("value.t is a timestamp in nanoseconds, which Spark" in said) == (not form)
     assert query(topic, "value.n, value.x") == [(7, None)] * 3
     assert query(topic, "epoch_us(value.t::TIMESTAMPTZ), value_bytes") == (
@@ -362,7 +365,7 @@ def test_a_field_of_protobuf_fails(topic, form, order):
 def test_no_record_fails_a_query_of_the_others(topic, form):
     cut, nanos = rb'{"s":"cut \ud83d"}', TIME * 10**6
     topic.write([rb'{"s":"\\ud83d\ud83d\ude00"}', Record(cut, timestamp=nanos), b"{}"], per_batch=3)
-    topic.replay(*form)
+    topic.replay(*form, status=3)
     assert query(topic, "value ->> 's', value_bytes, epoch_ms(timestamp)") == [
         ("\\ud83d😀", None, TIME), (None, cut, None), (None, None, TIME)]
     assert query(topic, "timestamp_raw" if form else "timestamp_type") == (
@@ -370,7 +373,7 @@ def test_no_record_fails_a_query_of_the_others(topic, form):
 
 
 def test_an_id_of_8_bytes_names_its_property(topic):
-    topic.write([bytes(4) + topic.avro("int")(1)]).replay("-q")
+    topic.write([bytes(4) + topic.avro("int")(1)]).replay("-q", status=3)
     assert "needs decode.frame" in query(topic, "value_error")[0]
     assert b"needs decode.frame" in krc("read", "-qJ", "-d", topic.logs, *topic.decode).stdout
     topic.registry.authorization = "secret"
@@ -424,7 +427,7 @@ def test_an_extension_stays_with_its_schema(topic):
         schemaType="PROTOBUF") + b"\0" + field(1, field(5, 1))
         for more in ["extend M { optional int32 a = 5; }", "",
                      "extend M { optional bool b = 5; }"]])
-    assert krc("read", "-d", topic.logs, *topic.decode).stdout.split() == [
+    assert krc("read", "-d", topic.logs, *topic.decode, status=3).stdout.split() == [
         b'{"m":{"[a]":1}}', b'{"m":{}}', b'{"m":{"[b]":true}}']
 
 

@@ -42,7 +42,9 @@ def assert_hours(work, cases, *flags, path="value.t"):
     out = work / f"out-{len(list(work.iterdir()))}"
     logs = write_log(work / "logs", [Record(value, timestamp=0) for value, _ in cases])
     by_field = "--partition-by=hour", "--time-field", path
-    said = krc("replay", "-q", "-d", logs, "--to", out, *by_field, *flags).stderr.decode()
+    done = krc("replay", "-q", "-d", logs, "--to", out, *by_field, *flags, status=None)
+    said = done.stderr.decode()
+    assert done.returncode == (3 if "cannot decode" in said or "have null" in said else 0), said
     assert list(zip([value for value, _ in cases], hours_in(out), strict=True)) == cases
     return said
 

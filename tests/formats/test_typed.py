@@ -50,9 +50,10 @@ def framed(schema, value):
     return struct.pack(">bi", 0, Registry.schemas.index(schema)) + data.getvalue()
 
 
-def replay(work, values, *flags, to="out", per_batch=50):
+def replay(work, values, *flags, to="out", per_batch=50, status=0):
     write_log(work / "logs", [Record(value) for value in values], per_batch=per_batch)
-    krc("replay", "-d", work / "logs", "--to", work / to, "--format", "parquet", *flags)
+    krc("replay", "-d", work / "logs", "--to", work / to, "--format", "parquet", *flags,
+        status=status)
     files = parquet_files(work / to)
     if len(files) == 1 and "--until" not in flags:
         assert_same_as_arrow(files[0], work / "logs", flags)
@@ -109,7 +110,7 @@ def test_nested_values(tmp_path, avro):
                "tags": {key: some(lambda: "x") for key in "abc"[:rng.randrange(4)]}}
               for _ in range(3000)]
     data = [framed(schema, value) for value in values]
-    files = replay(tmp_path, [v for whole in data for v in (whole, whole[:-1])], *avro)
+    files = replay(tmp_path, [v for whole in data for v in (whole, whole[:-1])], *avro, status=3)
     rows = by_duckdb(files)
     assert [row["value"] for row in rows[::2]] == values
     assert [(row["value"], row["value_bytes"]) for row in rows[1::2]] == [
@@ -128,7 +129,7 @@ def test_versions_widen_the_columns(tmp_path, avro):
     other = framed(record("Refund", id="int"), {"id": 3})
     batches = [[None] * 3, [other, one, one], [one, two, conflict], [other, other, one]]
     values, flags = sum(batches, []), [*avro, "--rotate", 1]
-    files = replay(tmp_path, values, *flags, per_batch=3)
+    files = replay(tmp_path, values, *flags, per_batch=3, status=3)
     expected = {one: {"id": 1, "old": "x", "sum": 0.5, "new": None},
                 two: {"id": 2**40, "old": None, "sum": 0.1, "new": [7]},
                 conflict: dict.fromkeys(["id", "old", "sum", "new"]) | {"id__string": "1"}}
@@ -172,7 +173,7 @@ def test_decimals_are_exact_or_bytes(tmp_path, avro):
         return framed(schema, {"d": unscaled.to_bytes(20, "big", signed=True)})
     fit = [(10**38 - 1, 2), (1 - 10**38, 2), (-7, 0), (10**36 - 1, 0)]
     beyond = [decimal(*d) for d in [(10**38, 2), (-10**38, 2), (-10**36, 0), (2**150, 2)]]
-    rows = by_pyarrow(replay(tmp_path, [decimal(*d) for d in fit] + beyond, *avro))
+    rows = by_pyarrow(replay(tmp_path, [decimal(*d) for d in fit] + beyond, *avro, status=3))
     assert [row["value"]["d"] for row in rows[:4]] == [Decimal(f"{n}E-{s}") for n, s in fit]
     assert [row["value_bytes"] for row in rows[4:]] == [*beyond[:2], None, beyond[3]]
     assert rows[6]["value"] == {"d": None, "d__decimal_38_0": -10**36}
@@ -183,7 +184,7 @@ def test_decimals_are_exact_or_bytes(tmp_path, avro):
     ("uuid", bytes(range(16)), UUID(bytes=bytes(range(16)))), ("i", b"\xff" * 4, -1),
     ("Q", b"\xff" * 8, 2**64 - 1), ("d", struct.pack(">d", 0.1), 0.1), ("bb", b"\1\2", "[1,2]")])
 def test_types_without_a_schema(tmp_path, type, data, value):
-    files = replay(tmp_path, [data, None, b"\xff"], "--decode", type)
+    files = replay(tmp_path, [data, None, b"\xff"], "--decode", type, status=3)
     for judge in by_pyarrow, by_duckdb:
         assert [(r["value"], r["value_bytes"], bool(r["value_error"])) for r in judge(files)] == [
             (value, None, False), (None, None, False), (None, b"\xff", True)]
@@ -233,7 +234,7 @@ def test_a_new_scale_is_not_rounded(tmp_path, avro, precision, how):
 def test_a_decimal_beyond_its_precision_stays_bytes(tmp_path, avro, digits):
     fit, beyond = [0, 10**digits - 1, 1 - 10**digits], [10**digits, -10**digits, -2**127, 2**128]
     files = replay(tmp_path, [field_x(decimal_type(digits, 0), n.to_bytes(17, "big", signed=True))
-                              for n in fit + beyond], *avro)
+                              for n in fit + beyond], *avro, status=3)
     for judge in by_pyarrow, by_duckdb, by_polars:
         assert [r["value"] and r["value"]["x"] for r in judge(files)] == fit + [None] * len(beyond)
 
@@ -254,7 +255,7 @@ def test_quiet_still_warns_of_a_value_without_a_column(tmp_path, avro):
     text = field_x(clock, -1)
     write_log(tmp_path / "logs", [*map(Record, [field_x(clock, 1)] * 3 + [text] * 2)])
     run = krc("replay", "-q", "-d", tmp_path / "logs", "--to", tmp_path / "out", "--format",
-              "parquet", *avro)
+              "parquet", *avro, status=3)
     assert run.stderr == (b"krc: t: some rows have null in place of a field of their value: "
                           b"value_bytes has the data, and value_error says why\n")
     assert select("value_bytes", parquet_files(tmp_path / "out")) == [None] * 3 + [text] * 2

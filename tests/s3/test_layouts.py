@@ -84,11 +84,11 @@ def test_a_changed_schema_file_and_a_second_id(prefix, tmp_path):
         return krc("replay", *source, *target, *flags, status=status).stderr.decode()
 
     assert run(1, "a") == ""
-    assert "more than one schema" in run(2, "a")
+    assert "second schema id" in run(2, "a", status=3)
     assert "--new-schema" in run(3, "ab", status=1)
     assert "union_by_name" in run(3, "ab", "--new-schema")
     assert run(3, "ab") == ""
     files = [pyarrow.parquet.read_table(io.BytesIO(data)) for data in prefix.contents().values()]
     kept = [data for file in files for data in file["value_bytes"].to_pylist()]
     assert kept == [None, records[1].value, None, None, None]
-    assert values(prefix) == [{"a": 1}] * 2 + [{"a": 1, "b": 1}] * 3
+    assert values(prefix) == [{"a": 1}, None] + [{"a": 1, "b": 1}] * 3

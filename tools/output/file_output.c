@@ -149,7 +149,6 @@ int krc_files_open_encoder(struct krc_sink *sink, krc_error *error)
         .options = &out->options,
         .decoder = out->decoder,
         .decoded = sink->decoded,
-        .first_ids = {&sink->first_schemas[0].id, &sink->first_schemas[1].id},
         .compression = {out->kind.compression->codec, out->options.compression_level, sink->worker},
         .stream = {.file = {out->target.storage, .mode = out->target.mode},
                    .naming = &out->naming,

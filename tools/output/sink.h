@@ -50,9 +50,8 @@ struct krc_sink {
     struct krc_stored_sink at;
     /* The state of rotation by time (output/rotation.h), which is stored with `at`. */
     struct krc_late_batches late;
-    /* Of keys and of values (output/first_schemas.c), and whether the decoder knows them. */
+    /* Of keys and of values (output/first_schemas.c). */
     struct krc_first_schema first_schemas[2];
-    bool has_told_first_ids[2];
     int64_t uncommitted;   /* bytes of output since the last commit */
     int64_t filtered;      /* how many of the history's delivered records the filter has dropped */
     struct krc_sink *next; /* the next sink in the same commit */

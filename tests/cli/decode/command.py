@@ -47,7 +47,9 @@ def frame(number, data=b"\2"):
 
 
 def values(*flags):
-    lines = map(json.loads, krc("read", "-J", *flags).splitlines())
+    done = run("read", "-J", *flags)
+    lines = [json.loads(line) for line in done.out.splitlines()]
+    done.expect(3 if any("valueError" in line for line in lines) else 0)
     return [line.get("valueError", line.get("value")) for line in lines]
 
 
@@ -66,7 +68,7 @@ def golden_records(folder, registry):
 def undecodable_values(folder, registry):
     registry.add(3, '"int"')
     flags = (*log(folder, frame(3), None, b"", *[frame(9)] * 4), "-r", registry.url)
-    done = run("read", "-J", *flags).expect(0).expect_word("0 keys and 5 values could not be")
+    done = run("read", "-J", *flags).expect(3).expect_word("0 keys and 5 values could not be")
     same("notes", 3, done.err.count(b"t-0: cannot decode the value at offset"))
     same("requests: the unknown id also without its subject", 3, len(registry.asked))
     unframed = "the data does not begin with a zero byte and a schema id"
@@ -76,8 +78,8 @@ def undecodable_values(folder, registry):
                      "valueError": "the registry has no schema 9"}],
          [{k: r[k] for k in r if "value" in k} for r in done.records()["t", 0][:4]])
     same("-f", b"k 1 1;k -1 ;k 0 ;k 6 " + frame(9) + b";",
-         krc("read", *flags, "-s", "key=string", "-c", 4, "-f", "%k %S %s;"))
-    run("replay", *flags, "--to", f"sqlite:{folder}/db").expect(0).expect_word("and 5 values")
+         run("read", *flags, "-s", "key=string", "-c", 4, "-f", "%k %S %s;").expect(3).out)
+    run("replay", *flags, "--to", f"sqlite:{folder}/db").expect(3).expect_word("and 5 values")
     same("rows", [(frame(3), "1", None), (None, None, None), (b"", None, unframed)],
          sql(f"{folder}/db", "SELECT value, value_json, value_error FROM records LIMIT 3"))
 
@@ -246,7 +248,8 @@ def wrong_flags(folder, _):
 
 def the_order_of_requests(folder, registry):
     """Jobs and brokers decide which id comes first; a dump of the store must not show it."""
-    krc("replay", *log(folder, frame(9), frame(1)), "-r", registry.url, "--to", f"{folder}/to")
+    flags = *log(folder, frame(9), frame(1)), "-r", registry.url
+    run("replay", *flags, "--to", f"{folder}/to").expect(3)
     same("order of rows", ["/schemas/ids/1?subject=t-value", "/schemas/ids/9?subject=t-value"],
          [row[0] for row in sql(f"{folder}/to/krc.db", "SELECT * FROM schemas")])
 

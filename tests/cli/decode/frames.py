@@ -31,7 +31,9 @@ def log(folder, value, headers=(), topic="t"):
 
 
 def values(*flags):
-    lines = [json.loads(line) for line in krc("read", "-J", *flags).splitlines()]
+    done = run("read", "-J", *flags)
+    lines = [json.loads(line) for line in done.out.splitlines()]
+    done.expect(3 if any("valueError" in line for line in lines) else 0)
     lines.sort(key=lambda line: line["topic"])
     return [line.get("valueError", line.get("value")) for line in lines]
 
@@ -125,7 +127,7 @@ def apicurio(folder, registry):
         flags = log(folder, *written)
         same(frame, [VALUE], values(*flags, *url, f"-Xdecode.frame=apicurio-{frame}"))
     run("read", *flags, *url).expect(2).expect_word("set decode.frame")
-    run("read", *flags, *in_file(folder, SCHEMA)).expect(0).expect_word("set decode.frame")
+    run("read", *flags, *in_file(folder, SCHEMA)).expect(3).expect_word("set decode.frame")
 
 
 def apicurios_references(folder, registry):

@@ -73,6 +73,28 @@ tests:
             exp_annotations: *bad
       - {alertname: KrcBadRecords, eval_time: 170m}
 
+  - name: wrong values
+    interval: 1m
+    input_series:
+      - series: krc_partition_null_fields_total{topic="early"}
+        values: _ 3x200
+      - series: krc_partition_wrong_values_total{topic="late"}
+        values: 0x100 1x100
+    alert_rule_test:
+      - alertname: KrcWrongValues
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: warning, topic: early}
+            exp_annotations: &wrong
+              summary: "krc has written null or wrong values; see its messages"
+      - {alertname: KrcWrongValues, eval_time: 90m}
+      - alertname: KrcWrongValues
+        eval_time: 102m
+        exp_alerts:
+          - exp_labels: {severity: warning, topic: late}
+            exp_annotations: *wrong
+      - {alertname: KrcWrongValues, eval_time: 170m}
+
   - name: no fetch
     interval: 1m
     input_series:

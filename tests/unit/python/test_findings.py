@@ -17,7 +17,8 @@ from pathlib import Path
 import krc
 import pytest
 from findings_jobs import Job, by_c, by_command, by_python
-from logs import BUILD, TIME, krc_on_terminal
+from logs import BUILD, TIME, krc_on_terminal, write_log
+from logs import Record as Value
 from logs import krc as command
 from scripted import Scripted
 from written_logs import Log, Record, write_logs
@@ -134,14 +135,6 @@ def store_upgraded(s):
     logs = {"log.dirs": "tests/data/fixtures/kafka-4.3.1"}
     old = s.released("b05461f") / "offsets.db"
     return Job("read", "txns", krc.EARLIEST, logs | {"offset.store.file": old})
-
-
-@row(0)
-def null_fields(s):
-    (s.folder / "value.avsc").write_text('"double"')
-    return Job(
-        "parquet", "t", s.out, {"log.dirs": s.logs(), "decode.value": f"avro:{s.folder}/value.avsc"}
-    )
 
 
 class Registry(http.server.BaseHTTPRequestHandler):
@@ -332,6 +325,23 @@ def left_out(s):
 def log_unproven(s):
     checkpoint(logs := s.logs(), "replication", "t 0 12")
     return Job("jsonl", "t", s.out, {"log.dirs": logs})
+
+
+@row(3)
+def null_fields(s):
+    (s.folder / "value.avsc").write_text('"double"')
+    return Job(
+        "parquet", "t", s.out, {"log.dirs": s.logs(), "decode.value": f"avro:{s.folder}/value.avsc"}
+    )
+
+
+@row(3)
+def values_wrong(s):
+    (s.folder / "value.json").write_text('{"properties": {"a": {"type": "integer"}}}')
+    logs = write_log(s.folder / "logs", [Value(b'{"a": 1, "b": 2}')])
+    return Job(
+        "parquet", "t", s.out, {"log.dirs": logs, "decode.value": f"json:{s.folder}/value.json"}
+    )
 
 
 @row(3)

@@ -17,14 +17,14 @@ def sample(request, tmp_path):
 
 
 def test_its_output_remembers_the_first_schema_id(sample):
-    assert "more than one schema" not in replay(sample, "first", ids=[1, 1], id="int").stderr
-    assert "more than one schema" in replay(sample, "first", ids=[1, 1, 2], id="int").stderr
+    assert "schema id" not in replay(sample, "first", ids=[1, 1], id="int").stderr
+    assert "avro:FILE:1,2" in replay(sample, "first", ids=[1, 1, 2], status=3, id="int").stderr
 
 
 def test_its_output_continues_with_the_new_schema_only(sample):
     assert "--new-schema" in replay(sample, "replaced", ids=[1, 2, 2], status=1, id="int").stderr
     said = replay(sample, "replaced", ids=[1, 2, 2], id="int", age="int").stderr
-    assert "more than one schema" not in said
+    assert "schema id" not in said
     assert len(list(sample.glob("replaced/t/*.parquet"))) == 3
 
 

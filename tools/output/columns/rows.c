@@ -174,16 +174,20 @@ static int shred_into_variants(struct krc_rows *r, const struct field_to_put *f,
     return rc;
 }
 
+/* A second schema id takes precedence, because a caller must not try those records with a new decoder. */
 static void keep_hole(struct krc_rows *r, const struct field_to_put *f, struct krc_bytes why)
 {
-    if (!r->is_strict || r->hole.code != KRC_OK)
+    bool is_of_schema = r->field.has_other_writer;
+    int code = is_of_schema ? KRC_E_CORRUPT : KRC_E_MISMATCH;
+    if (!r->is_strict || r->hole.code == code || r->hole.code == KRC_E_CORRUPT)
         return;
-    int rc = krc_fail(&r->hole, KRC_E_MISMATCH,
-                      "%s-%d: cannot put the %s at offset %lld in a table: %.*s", f->place->topic,
-                      (int)f->place->partition, row_types[AT_FIELDS + f->which].name,
-                      (long long)f->record->offset, (int)why.len, (const char *)why.data);
+    int rc =
+        krc_fail(&r->hole, code, "%s-%d: cannot put the %s at offset %lld in a table: %.*s",
+                 f->place->topic, (int)f->place->partition, row_types[AT_FIELDS + f->which].name,
+                 (long long)f->record->offset, (int)why.len, (const char *)why.data);
     krc_error_at(&r->hole, f->place->topic, f->place->partition, f->record->offset, -1);
-    (void)krc_error_set_kind(KRC_KIND_NULL_ROWS, rc, &r->hole);
+    (void)krc_error_set_kind(is_of_schema ? KRC_KIND_UNUSABLE_SCHEMA : KRC_KIND_NULL_ROWS, rc,
+                             &r->hole);
 }
 
 /* Explains why the key or value is null, or has null fields. */
@@ -232,15 +236,6 @@ static bool judge_unschemed(struct krc_rows *r, const struct field_to_put *f)
     return true;
 }
 
-/* Returns whether the record may have been written with another schema than that of avro:FILE. */
-static bool has_other_writer(const struct krc_rows *r, const struct field_to_put *f)
-{
-    int64_t fingerprint;
-    return r->first_ids[f->which] != NULL && r->field.writer_id >= 0 &&
-           r->field.writer_id != *r->first_ids[f->which] &&
-           krc_field_decoder_has_avro_file(r->layout.decoder, f->which, &fingerprint);
-}
-
 static int put_decoded(struct krc_rows *r, const struct field_to_put *f, krc_error *error)
 {
     struct krc_column **at = r->at + f->which;
@@ -248,6 +243,9 @@ static int put_decoded(struct krc_rows *r, const struct field_to_put *f, krc_err
     const struct krc_shredder *s = &r->shredder;
     int rc = shred_field(r, f, error);
     KRC_TRY(s->wanted != NULL && rc >= 0 ? shred_into_variants(r, f, error) : rc);
+    if (field->outcome == KRC_UNDECODABLE || field->is_partial)
+        krc_field_decoder_count_faults(r->layout.decoder, f->which, f->place, f->record, field,
+                                       true);
     if (field->schema_id != -1)
         krc_put_same_number(at[AT_SCHEMA_IDS], at[AT_SCHEMA_IDS]->rows + f->i, field->schema_id, 1);
     if (field->outcome == KRC_UNDECODABLE) {
@@ -257,11 +255,12 @@ static int put_decoded(struct krc_rows *r, const struct field_to_put *f, krc_err
         bool is_guessed = r->routes[f->which].lacks_schema && judge_unschemed(r, f);
         if (s->null_fields > 0)
             put_faults(r, f);
-        else if (field->is_newer_than_file)
-            keep_hole(r, f,
-                      krc_bytes_of("it has fields that the .proto file does not declare, so "
-                                   "a newer file is needed"));
-        else if (!is_guessed && !field->is_partial && !s->is_truncated && !has_other_writer(r, f))
+        else if (field->drops_fields)
+            keep_hole(
+                r, f,
+                krc_bytes_of(
+                    "it has fields that get no columns; use a schema file that declares them"));
+        else if (!is_guessed && !field->is_partial && !s->is_truncated)
             return KRC_OK;
     }
     krc_put_bytes(at[AT_BYTES], at[AT_BYTES]->rows + f->i, f->bytes);

@@ -16,8 +16,6 @@ struct krc_rows {
     bool is_dense; /* nulls take memory in the owner's format */
     /* The owner fails for a row with a hole, so `hole` describes the first one instead of a warning. */
     bool is_strict;
-    /* With avro:FILE, keys and values of other schema ids keep their bytes; may be NULL. */
-    const int64_t *first_ids[2];
     /* The root column, which stands for the whole row.  The caller reads and clears its members. */
     struct krc_column *columns;
     krc_error hole; /* with `is_strict`; the owner clears its code */

@@ -1,16 +1,15 @@
 /*
- * Applies the rules (rules.h) to records, and counts and reports what fails.
+ * Applies the rules (rules.h) to records.
  */
 #include "output/decode/decoder.h"
 
 #include <stdio.h>
 
-#include "base/metrics/stats.h"
 #include "output/decode/lookups.h"
 #include "output/decode/protobuf.h"
 #include "output/decode/rules.h"
 
-enum { DECODER_NOTES_MAX = 3, KEPT_BYTES = 4 << 20 };
+enum { KEPT_BYTES = 4 << 20 };
 
 static void pass_note(void *arg, enum krc_kind kind, const char *topic, const char *text)
 {
@@ -40,6 +39,8 @@ int krc_field_decoder_open(struct krc_field_decoder **decoder,
         return krc_fail_nomem(error, sizeof *d);
     *d = (struct krc_field_decoder){.owner = *owner, .key.name = "key", .value.name = "value"};
     pthread_mutex_init(&d->mutex, NULL);
+    krc_writer_ids_init(&d->key.writer_ids);
+    krc_writer_ids_init(&d->value.writer_ids);
     if (strcmp(key, "protobuf") == 0 || strcmp(value, "protobuf") == 0)
         owner->note(owner->arg, KRC_KIND_REMARK, "",
                     "protobuf shows only the schema id and message indexes: to decode the message, "
@@ -58,7 +59,8 @@ void krc_field_decoder_close(struct krc_field_decoder *d)
     krc_protobuf_free(d->value.pool);
     krc_arena_free(&d->schemas);
     krc_partition_map_free(&d->warned);
-    krc_index_free(&d->first_ids);
+    krc_writer_ids_free(&d->key.writer_ids);
+    krc_writer_ids_free(&d->value.writer_ids);
     pthread_mutex_destroy(&d->mutex);
     free(d);
 }
@@ -102,7 +104,8 @@ void krc_field_decoder_describe(const struct krc_field_decoder *d, char *text, s
 void krc_field_decoder_continue(struct krc_field_decoder *d, const char *begun)
 {
     const char *value = strstr(begun, ",value=");
-    if (d == NULL || value == NULL || strncmp(begun, "key=", strlen("key=")) != 0)
+    if (d == NULL || d->owner.config->accepts_new_schema || value == NULL ||
+        strncmp(begun, "key=", strlen("key=")) != 0)
         return;
     krc_rule_continue(&d->key, begun + strlen("key="));
     krc_rule_continue(&d->value, value + strlen(",value="));
@@ -280,117 +283,19 @@ int krc_field_decoder_list_versions(struct krc_field_decoder *d, enum krc_record
     return rc;
 }
 
-/* ---- Records ------------------------------------------------------------------------------- */
-
-void krc_field_decoder_report(struct krc_field_decoder *d)
+struct krc_writer_ids *krc_field_decoder_writer_ids(struct krc_field_decoder *d,
+                                                    enum krc_record_field which,
+                                                    int64_t *fingerprint)
 {
-    char text[128];
     if (d == NULL)
-        return;
-    long long keys = atomic_exchange(&d->key.failures, 0);
-    long long values = atomic_exchange(&d->value.failures, 0);
-    long long partial = atomic_exchange(&d->key.partial, 0) + atomic_exchange(&d->value.partial, 0);
-    long long nulls =
-        atomic_exchange(&d->key.null_fields, 0) + atomic_exchange(&d->value.null_fields, 0);
-    if (nulls > 0) {
-        snprintf(text, sizeof text,
-                 "%lld keys or values have fields that could not be decoded; those are null",
-                 nulls);
-        d->owner.note(d->owner.arg, KRC_KIND_REMARK, "", text); /* each topic has had a warning */
-    }
-    if (partial > 0) {
-        snprintf(text, sizeof text,
-                 "%lld keys or values have fields that their schema lacks; those are not decoded",
-                 partial);
-        bool has_dropped = d->key.has_dropped_fields || d->value.has_dropped_fields;
-        d->owner.note(d->owner.arg, has_dropped ? KRC_KIND_NOT_AS_ASKED : KRC_KIND_REMARK, "",
-                      text);
-    }
-    if (keys + values == 0)
-        return;
-    snprintf(text, sizeof text, "%lld key%s and %lld value%s could not be decoded, and stay bytes",
-             keys, keys == 1 ? "" : "s", values, values == 1 ? "" : "s");
-    d->owner.note(d->owner.arg, KRC_KIND_NOT_AS_ASKED, "", text);
-}
-
-enum topic_warning { WARNED_OF_VALUES, WARNED_OF_FIELDS, WARNED_OF_SCHEMAS };
-
-/* Without memory, a warning is repeated. */
-static bool is_first_warning(struct krc_field_decoder *d, enum krc_record_field which,
-                             const char *topic, enum topic_warning warning)
-{
-    int32_t number = 2 * (int32_t)warning + (int32_t)which;
-    pthread_mutex_lock(&d->mutex);
-    bool is_old = krc_partition_map_find(&d->warned, topic, number) != NULL ||
-                  krc_partition_map_add(&d->warned, topic, number, 0, NULL) == 1;
-    pthread_mutex_unlock(&d->mutex);
-    return !is_old;
-}
-
-static void count_nulls(struct krc_field_decoder *d, enum krc_record_field which,
-                        const struct krc_topic_partition *place, enum topic_warning warning,
-                        size_t fields)
-{
-    const char *name = (which == KRC_RECORD_KEY ? &d->key : &d->value)->name;
-    krc_stats *row;
-    char text[320];
-    if (krc_stats_partition(d->owner.config->stats, place->topic, place->partition, &row, NULL) >=
-        0)
-        krc_stats_add(row, KRC_STAT_NULL_FIELDS, (int64_t)fields);
-    if (!is_first_warning(d, which, place->topic, warning))
-        return;
-    snprintf(text, sizeof text,
-             "some rows have null in place of %stheir %s: %s_bytes has the data, and %s_error says "
-             "why%s",
-             warning == WARNED_OF_FIELDS ? "a field of " : "", name, name, name,
-             d->owner.null_advice != NULL ? d->owner.null_advice : "");
-    d->owner.note(d->owner.arg, KRC_KIND_NULL_ROWS, place->topic, text);
-}
-
-void krc_field_decoder_count_null_fields(struct krc_field_decoder *d, enum krc_record_field which,
-                                         const struct krc_topic_partition *place,
-                                         const struct krc_record *record, size_t fields,
-                                         const char *why)
-{
+        return NULL;
     struct krc_decode_rule *rule = which == KRC_RECORD_KEY ? &d->key : &d->value;
-    krc_error text;
-    if (d->is_quiet)
-        return;
-    if (++rule->null_fields <= DECODER_NOTES_MAX) {
-        (void)krc_fail(&text, KRC_E_CORRUPT, "%s-%d: a field is null at offset %lld: %s",
-                       place->topic, (int)place->partition, (long long)record->offset, why);
-        d->owner.note(d->owner.arg, KRC_KIND_REMARK, "", text.message);
-    }
-    count_nulls(d, which, place, WARNED_OF_FIELDS, fields);
+    if (fingerprint != NULL)
+        *fingerprint = (int64_t)rule->fingerprint;
+    return krc_rule_has_avro_file(rule) ? &rule->writer_ids : NULL;
 }
 
-void krc_field_decoder_note_unschemed(struct krc_field_decoder *d, enum krc_record_field which,
-                                      const struct krc_topic_partition *place)
-{
-    char text[300];
-    if (!is_first_warning(d, which, place->topic, WARNED_OF_SCHEMAS))
-        return;
-    snprintf(text, sizeof text,
-             "some %ss have no schema, so krc reads them by the types of the columns, and cannot "
-             "notice a new field, scale or unit; if Kafka Connect writes them, set its converter's "
-             "schemas.enable to true",
-             (which == KRC_RECORD_KEY ? &d->key : &d->value)->name);
-    d->owner.note(d->owner.arg, KRC_KIND_NO_SCHEMAS, place->topic, text);
-}
-
-/* A run that follows its topics may never come to krc_field_decoder_report. */
-static void warn_of_unknown_fields(const struct krc_field_decoder *d,
-                                   const struct krc_decode_rule *rule,
-                                   const struct krc_topic_partition *place,
-                                   const struct krc_record *record)
-{
-    char text[200];
-    snprintf(text, sizeof text,
-             "the %s at offset %lld of partition %d has fields that are not in its schema, so they "
-             "are not decoded: use a newer schema",
-             rule->name, (long long)record->offset, (int)place->partition);
-    d->owner.note(d->owner.arg, KRC_KIND_NOT_AS_ASKED, place->topic, text);
-}
+/* ---- Records ------------------------------------------------------------------------------- */
 
 int krc_decode_field(struct krc_field_decoder *d, enum krc_record_field which,
                      const struct krc_topic_partition *place, const struct krc_record *record,
@@ -399,9 +304,9 @@ int krc_decode_field(struct krc_field_decoder *d, enum krc_record_field which,
     struct krc_decode_rule *rule = which == KRC_RECORD_KEY ? &d->key : &d->value;
     struct krc_bytes in = which == KRC_RECORD_KEY ? record->key : record->value;
     field->outcome = KRC_NOT_DECODED;
-    field->is_partial = field->is_newer_than_file = false;
+    field->is_partial = field->drops_fields = field->has_other_writer = false;
     field->plain = in;
-    field->schema_id = field->writer_id = -1;
+    field->schema_id = -1;
     field->schema_guid = NULL;
     if (rule->row == NULL || in.data == NULL)
         return KRC_OK;
@@ -418,36 +323,38 @@ int krc_decode_field(struct krc_field_decoder *d, enum krc_record_field which,
     int rc = krc_decoding_end(&t.d);
     field->is_text = rule->is_text;
     field->schema_id = t.frame.id;
-    field->writer_id = t.frame.bytes == NULL ? t.frame.id : krc_schema_id_number(&t.frame);
     field->schema_guid = t.frame.kind != KRC_ID_FINGERPRINT ? t.frame.bytes : NULL;
     end_task(&t);
-    field->is_partial = t.is_partial;
-    field->is_newer_than_file = t.is_partial && rule->pool != NULL;
-    if (t.is_partial && !(field->is_newer_than_file && d->is_quiet))
-        rule->partial++;
-    /* Typed columns keep the bytes of such a value, so only other outputs lose its fields. */
-    if (t.is_partial && visitor->is_typed == NULL &&
-        !atomic_exchange(&rule->has_dropped_fields, true))
-        warn_of_unknown_fields(d, rule, place, record);
+    field->is_partial = rc == KRC_OK && t.is_partial;
+    field->drops_fields = rc == KRC_OK && t.drops_fields;
+    field->has_other_writer = t.has_other_writer;
     field->outcome = rc == KRC_OK ? KRC_DECODED : KRC_UNDECODABLE;
     if (rc == KRC_OK)
         return KRC_OK;
     suggest_framing(&t, rc);
-    field->text.len = 0;
-    KRC_TRY(krc_buffer_append(&field->text, error->message, strlen(error->message), error));
-    if (rc == KRC_E_CORRUPT && d->is_quiet)
-        return KRC_OK;
-    long long failures = rc == KRC_E_CORRUPT ? ++rule->failures : 0;
-    if (failures <= DECODER_NOTES_MAX)
-        explain(error, rule, place, record);
-    if (rc != KRC_E_CORRUPT)
-        return rc;
-    if (failures <= DECODER_NOTES_MAX)
-        d->owner.note(d->owner.arg, failures == 1 ? KRC_KIND_NOT_AS_ASKED : KRC_KIND_REMARK, "",
-                      error->message);
-    if (visitor->is_typed != NULL)
-        count_nulls(d, which, place, WARNED_OF_VALUES, 1);
+    if (rc == KRC_E_CORRUPT) {
+        field->text.len = 0;
+        return krc_buffer_append(&field->text, error->message, strlen(error->message), error);
+    }
+    explain(error, rule, place, record);
+    return rc;
+}
+
+static int ignore_value(struct krc_visitor *visitor, const struct krc_value *value,
+                        krc_error *error)
+{
+    (void)visitor, (void)value, (void)error;
     return KRC_OK;
+}
+
+bool krc_field_decoder_try(struct krc_field_decoder *d, enum krc_record_field which,
+                           const char *topic, const struct krc_record *record)
+{
+    const struct krc_encoded_field field = {topic, record, which == KRC_RECORD_KEY};
+    krc_error ignored;
+    return krc_encoded_bytes(&field).data != NULL &&
+           krc_field_decoder_visit(d, &field, &(struct krc_visitor){.visit = ignore_value},
+                                   &ignored) >= 0;
 }
 
 int krc_find_time(struct krc_field_decoder *d, const struct krc_bytes *path,

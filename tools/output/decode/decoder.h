@@ -37,7 +37,7 @@ void krc_field_decoder_describe(const struct krc_field_decoder *decoder, char *t
 
 /*
  * Continues an output that has stored `begun`, a text of krc_field_decoder_describe.  If an earlier
- * release made fewer columns of the same JSON Schema, the output keeps them.
+ * release made fewer columns of the same JSON Schema, the output keeps them until replay.new.schema is set.
  */
 void krc_field_decoder_continue(struct krc_field_decoder *decoder, const char *begun);
 
@@ -96,18 +96,15 @@ int krc_field_decoder_list_versions(struct krc_field_decoder *decoder, enum krc_
 
 /* ---- Schema ids with avro:FILE ---------------------------------------------------------------- */
 
-/* Returns whether the field is decoded as avro:FILE, and then sets the schema's fingerprint.
- * `decoder` may be NULL. */
-bool krc_field_decoder_has_avro_file(struct krc_field_decoder *decoder, enum krc_record_field which,
-                                     int64_t *fingerprint);
+/* Returns NULL unless the field is decoded as avro:FILE, and then also sets the schema's fingerprint.
+ * `decoder` and `fingerprint` may be NULL. */
+struct krc_writer_ids *krc_field_decoder_writer_ids(struct krc_field_decoder *decoder,
+                                                    enum krc_record_field which,
+                                                    int64_t *fingerprint);
 
-/* Returns the krc_schema_id_number of the record's key or value. */
-int64_t krc_field_decoder_writer_id(const struct krc_field_decoder *decoder,
-                                    enum krc_record_field which, const struct krc_record *record);
-
-/* Says that an earlier run has seen this id in the topic, so that another one gets a warning. */
-void krc_field_decoder_expect_id(struct krc_field_decoder *decoder, enum krc_record_field which,
-                                 const char *topic, int64_t id);
+/* Returns whether the key or value can be decoded, which may make its id the topic's first one. */
+bool krc_field_decoder_try(struct krc_field_decoder *decoder, enum krc_record_field which,
+                           const char *topic, const struct krc_record *record);
 
 /* ---- Records ---------------------------------------------------------------------------------- */
 
@@ -121,12 +118,12 @@ struct krc_decoded_field {
     /* The field is decoded as "string" or "uuid". */
     bool is_text;
     bool is_partial; /* DECODED, but without the fields that its schema lacks */
-    /* It is partial, and that schema is a .proto file.  A JSON Schema allows other members, and a
-     * registry's schema is the writer's own. */
-    bool is_newer_than_file;
+    /* Those fields make the result incomplete.  They do not if the record has more than its writer's own
+     * schema declares, and a column keeps its bytes. */
+    bool drops_fields;
+    bool has_other_writer; /* UNDECODABLE, because avro:FILE does not accept its schema id */
     /* The schema id that the record names, or -1 if it has no id. */
     int64_t schema_id;
-    int64_t writer_id;          /* the krc_schema_id_number of the record's frame */
     const uint8_t *schema_guid; /* 16 bytes in the record; NULL: none */
 };
 
@@ -142,11 +139,20 @@ int krc_decode_field(struct krc_field_decoder *decoder, enum krc_record_field wh
 /*
  * Sets `*time_ms` to the time at `path` (time_search.h) in the record's value, or to -1.  A value that
  * `decoder` does not decode is read as JSON, and `decoder` may be NULL.  Errors are as in
- * krc_decode_field, but a value that cannot be decoded is neither counted nor reported.
+ * krc_decode_field.
  */
 int krc_find_time(struct krc_field_decoder *decoder, const struct krc_bytes *path,
                   const struct krc_topic_partition *place, const struct krc_record *record,
                   int64_t *time_ms, krc_error *error) KRC_MUST_USE;
+
+/* ---- What is missing in the result: output/decode/faults.c ------------------------------------ */
+
+/* Counts and reports a key or value that is undecodable or partial.  Call it once for each one that is
+ * written. */
+void krc_field_decoder_count_faults(struct krc_field_decoder *decoder, enum krc_record_field which,
+                                    const struct krc_topic_partition *place,
+                                    const struct krc_record *record,
+                                    const struct krc_decoded_field *field, bool has_columns);
 
 /* Counts a key or value that was decoded, but some of whose fields the visitor could not keep. */
 void krc_field_decoder_count_null_fields(struct krc_field_decoder *decoder,
@@ -160,7 +166,7 @@ void krc_field_decoder_note_unschemed(struct krc_field_decoder *decoder,
                                       enum krc_record_field which,
                                       const struct krc_topic_partition *place);
 
-/* ---- For krc_decoder.  The field has a type and is not null.  Failures are not counted. ------ */
+/* ---- For krc_decoder.  The field has a type and is not null. --------------------------------- */
 
 /* Whether Python's objects are made from the visited values, and not from their JSON. */
 bool krc_field_decoder_has_objects(const struct krc_field_decoder *decoder,

@@ -17,7 +17,7 @@ struct json_walk {
     struct krc_decoding *d;
     struct krc_cursor *in;
     struct krc_buffer text, binary;
-    bool is_partial, is_lenient;
+    bool has_rest, has_left_out, is_lenient;
 };
 
 static void walk_value(struct json_walk *w, const struct krc_json_shape *shape);
@@ -138,7 +138,7 @@ static bool read_scaled_decimal(struct json_walk *w, struct krc_value *value)
     size_t members = 0;
     for (bool is_first = true; has_entry(w, '}', is_first); is_first = false) {
         struct krc_bytes name = walk_string(w);
-        w->is_partial |= ++members > 2;
+        w->has_left_out |= ++members > 2;
         expect_token(w, ':');
         if (krc_bytes_are(name, "scale") && begins_number(krc_json_peek(w->in)))
             has_scale = read_numeric(w, KRC_TYPE_INT32, &scale);
@@ -266,14 +266,15 @@ __attribute__((noinline)) static void walk_twins(struct json_walk *w,
     bool was_lenient = w->is_lenient;
     w->is_lenient |= field->is_lenient;
     walk_value(w, field);
-    bool was_partial = w->is_partial;
+    bool had_rest = w->has_rest, had_left_out = w->has_left_out;
     if (krc_decoding_ok(w->d) && w->d->visitor->counts_fields) {
         *w->in = before;
         w->is_lenient = was_lenient || field->twin->is_lenient;
         KRC_VISIT(w->d, FIELD, .scale = (int32_t)field->twin->position, .bytes = field->twin->name);
         walk_value(w, field->twin);
     }
-    w->is_partial = was_partial;
+    w->has_rest = had_rest;
+    w->has_left_out = had_left_out;
     w->is_lenient = was_lenient;
 }
 
@@ -321,7 +322,8 @@ static void walk_record(struct json_walk *w, const struct krc_json_shape *shape)
                                                  : krc_json_shape_field(shape, walk_string(w));
         expect_token(w, ':');
         if (field == NULL) {
-            w->is_partial = has_others = true;
+            w->has_rest = has_others = true;
+            w->has_left_out |= shape->additional == NULL;
             pass_over_value(w);
             continue;
         }
@@ -384,7 +386,7 @@ static void walk_value(struct json_walk *w, const struct krc_json_shape *shape)
         walk_items(w, shape);
 }
 
-bool krc_decode_json(struct krc_decoding *d, const struct krc_json_shape *shape)
+enum krc_json_rest krc_decode_json(struct krc_decoding *d, const struct krc_json_shape *shape)
 {
     struct json_walk w = {d, .in = &d->in};
     walk_value(&w, shape);
@@ -393,5 +395,7 @@ bool krc_decode_json(struct krc_decoding *d, const struct krc_json_shape *shape)
         d->rc = krc_fail(d->error, KRC_E_CORRUPT, "not valid JSON");
     krc_buffer_free(&w.text);
     krc_buffer_free(&w.binary);
-    return w.is_partial;
+    return w.has_left_out ? KRC_JSON_REST_LEFT_OUT
+           : w.has_rest   ? KRC_JSON_REST_IN_MAP
+                          : KRC_JSON_NO_REST;
 }

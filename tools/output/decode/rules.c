@@ -109,6 +109,18 @@ static const void *ask_catalog(struct krc_decode_task *t)
     return schema;
 }
 
+static struct krc_writer_ids *writer_ids_of(const struct krc_decode_task *t)
+{
+    return t->rule == &t->decoder->key ? &t->decoder->key.writer_ids
+                                       : &t->decoder->value.writer_ids;
+}
+
+static void take_verdict_on_id(struct krc_decode_task *t, int rc)
+{
+    t->d.rc = rc;
+    t->has_other_writer = rc == KRC_E_CORRUPT;
+}
+
 /* Takes the frame.  The result counts only if the decoding has not failed. */
 static const void *find_avro(struct krc_decode_task *t)
 {
@@ -128,7 +140,8 @@ static const void *find_avro(struct krc_decode_task *t)
     else if (schema == NULL)
         schema = ask_catalog(t);
     else
-        krc_check_writer_id(t);
+        take_verdict_on_id(t,
+                           krc_writer_ids_check(writer_ids_of(t), t->topic, &t->frame, t->d.error));
     return schema;
 }
 
@@ -139,6 +152,15 @@ static void decode_avro(struct krc_decode_task *t)
         krc_decode_confluent_avro(&t->d, schema);
     else if (krc_decoding_ok(&t->d))
         krc_decode_avro(&t->d, schema, 0);
+    if (t->rule->schema != NULL && krc_decoding_ok(&t->d) && krc_left(&t->d.in) == 0)
+        take_verdict_on_id(
+            t, krc_writer_ids_accept(writer_ids_of(t), t->topic, &t->frame, t->d.error));
+}
+
+bool krc_rule_has_avro_file(const struct krc_decode_rule *rule)
+{
+    return rule->row != NULL && rule->row->decode == decode_avro &&
+           rule->row->schema == KRC_SCHEMA_IN_FILE;
 }
 
 static void decode_bare_avro(struct krc_decode_task *t)
@@ -179,7 +201,7 @@ static void note_omissions(const struct krc_decode_task *t, struct krc_json_omis
                  "these fields of the JSON Schema of %ss get no columns: %.*s; their data is in "
                  "the JSON text of the field around them, or else in %s_bytes",
                  t->rule->name, (int)(end - at), at, t->rule->name);
-        owner->note(owner->arg, KRC_KIND_LEFT_OUT, t->topic, text);
+        owner->note(owner->arg, KRC_KIND_REMARK, t->topic, text);
     }
 }
 
@@ -198,7 +220,10 @@ static void decode_typed_json(struct krc_decode_task *t)
     if (shape->omissions != NULL)
         note_omissions(t, shape->omissions);
     if (v->is_typed(v)) {
-        t->is_partial = krc_decode_json(&t->d, shape);
+        enum krc_json_rest rest = krc_decode_json(&t->d, shape);
+        t->is_partial = rest != KRC_JSON_NO_REST;
+        t->drops_fields =
+            rest == KRC_JSON_REST_LEFT_OUT && (t->rule->schema != NULL || shape->omissions != NULL);
         return;
     }
     t->d.in = whole;
@@ -232,6 +257,7 @@ static void decode_message(struct krc_decode_task *t)
 {
     const void *message = t->rule->schema != NULL ? t->rule->schema : find_message(t);
     t->is_partial = begin_value(t, message) && krc_decode_protobuf(&t->d, message);
+    t->drops_fields = t->is_partial && (t->rule->pool != NULL || t->d.visitor->is_typed == NULL);
 }
 
 static void decode_protobuf(struct krc_decode_task *t)
@@ -406,7 +432,7 @@ static int parse_schema_file(struct krc_field_decoder *d, struct krc_decode_rule
     return rc < 0 ? rc : KRC_OK;
 }
 
-/* `argument`: the path, and for bare Protobuf the message. */
+/* `argument`: the path, and then the message of bare Protobuf, or the ids of avro:FILE. */
 static int read_schema_file(struct krc_field_decoder *d, struct krc_decode_rule *rule,
                             const char *argument, krc_error *error)
 {
@@ -419,6 +445,8 @@ static int read_schema_file(struct krc_field_decoder *d, struct krc_decode_rule 
                         "bare-protobuf needs a message: use bare-protobuf:%s:PACKAGE.MESSAGE",
                         argument);
     snprintf(path, sizeof path, "%.*s", (int)(end - argument), argument);
+    if (krc_rule_has_avro_file(rule))
+        KRC_TRY(krc_writer_ids_parse(&rule->writer_ids, path, error));
     const char *message = has_message ? end + 1 : NULL;
     int rc = parse_schema_file(d, rule, path, NULL, message, error);
     if (rc == KRC_E_INVALID &&

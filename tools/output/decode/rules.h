@@ -5,11 +5,11 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-#include "base/index.h"
 #include "output/decode/catalog.h"
 #include "output/decode/envelope.h"
 #include "output/decode/json_schema.h"
 #include "output/decode/time_search.h"
+#include "output/decode/writer_ids.h"
 
 enum { KRC_SETTING_SIZE = 100 };
 
@@ -23,12 +23,10 @@ struct krc_decode_rule {
     struct krc_proto_pool *pool; /* the Protobuf definitions from a file */
     struct krc_json_schema_file json_file; /* zeroed unless the schema is a JSON Schema file */
     uint64_t fingerprint;
-    /* With avro:FILE, a hash of the last record's topic and schema id, which saves a look-up. */
-    _Atomic(uint64_t) last_frame;
+    struct krc_writer_ids writer_ids; /* only for avro:FILE */
     bool is_text;
     bool has_objects; /* see krc_field_decoder_has_objects */
-    _Atomic(long long) failures, partial, null_fields;
-    atomic_bool has_dropped_fields;
+    _Atomic(long long) failures, null_fields, dropped, extended;
 };
 
 struct krc_field_decoder {
@@ -38,11 +36,10 @@ struct krc_field_decoder {
     struct krc_catalog *catalog;
     /* The schemas from Kafka Connect's envelopes, or NULL if neither keys nor values need them. */
     struct krc_envelopes *envelopes;
-    struct krc_arena schemas;   /* owns the schemas that were read from files */
-    bool is_quiet;              /* the owner fails for a row with a hole, so it needs no note */
-    atomic_uint notes;          /* a bit for each note that was already reported */
-    pthread_mutex_t mutex;      /* guards the fields below */
-    struct krc_index first_ids; /* avro:FILE: the first schema id of each topic; see writer_ids.c */
+    struct krc_arena schemas; /* owns the schemas that were read from files */
+    bool is_quiet;            /* the owner fails for a row with a hole, so it needs no note */
+    atomic_uint notes;        /* a bit for each note that was already reported */
+    pthread_mutex_t mutex;    /* guards `warned` */
     struct krc_partition_map warned; /* topics, with a number for each warning that they have had */
 };
 
@@ -57,7 +54,7 @@ struct krc_decode_task {
     struct krc_buffer inflated;
     struct krc_arena *passing; /* owns a schema that is not kept; NULL: there is none */
     enum krc_schema_asking asking;
-    bool is_partial;
+    bool is_partial, drops_fields, has_other_writer; /* as in krc_decoded_field */
 };
 
 struct krc_decode_type {
@@ -76,8 +73,8 @@ struct krc_decode_type {
     enum krc_schema_format format;
 };
 
-/* writer_ids.c: warns if a record that is decoded with avro:FILE has its topic's second schema id. */
-void krc_check_writer_id(const struct krc_decode_task *t);
+/* Returns whether the rule is avro:FILE. */
+bool krc_rule_has_avro_file(const struct krc_decode_rule *rule);
 
 /* Sets a rule from `text`, the value of decode.key or decode.value. */
 int krc_rule_set(struct krc_field_decoder *decoder, struct krc_decode_rule *rule, const char *text,

@@ -67,7 +67,6 @@ struct krc_encoder {
     /* The fields that were written in base64 so far: bits of enum krc_json_base64_field. */
     int base64_fields;
     bool has_delimiter_in_value; /* raw: some value so far contains the delimiter */
-    const int64_t *first_ids[2]; /* the sink's first schema ids of keys and values; may be NULL */
     void *state;                 /* `state_size` bytes, zero at first */
 };
 

@@ -56,8 +56,6 @@ static int begin_file(struct krc_encoder *e, int64_t offset, krc_error *error)
         return krc_fail_nomem(error, sizeof *p->rows);
     *p->rows =
         (struct krc_rows){.layout = {e->decoder, .is_portable = e->config->portable_columns}};
-    KRC_KEY_AND_VALUE (which)
-        p->rows->first_ids[which] = e->first_ids[which];
     if (e->layout != NULL)
         KRC_TRY(krc_layout_add_text(&p->rows->layout, e->layout, error));
     KRC_TRY(krc_rows_open(p->rows, error));
