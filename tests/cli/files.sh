@@ -32,9 +32,9 @@ ships() {
         "$(jq -r '"\(.path) \(.bytes)"' "$dir/out" | sort)"
 }
 
-ships --format raw --compress zstd
+ships --format raw -D '<end>' --compress zstd
 ships --format parquet
-ships --format raw --partition-by day --compress gzip
+ships --format raw -D '<end>' --partition-by day --compress gzip
 ships --partition-by hour
 ships
 same 'the offsets' "$(for file in "$dir"/to/*.jsonl; do jq -sc 'map(.offset) | [min, max]' "$file"; done)" \

@@ -23,13 +23,18 @@ upgrades() {
     grep -c 'upgraded the offset store .* from version [12] to [23]' "$dir/err"
 }
 
+# status_of FOLDER: some values contain the delimiter of the raw format, unless all are already written
+status_of() {
+    case $1 in */finished/raw) echo 0 ;; */raw) echo 3 ;; *) echo 0 ;; esac
+}
+
 # continued WHAT NAME FOLDER UPGRADES FLAGS...
 continued() {
     what=$1 name=$2 to=$3 upgrades=$4
     shift 4
     [ "$name" = sqlite ] || has "$release" version3 || upgrades=1 # only archives have a version 3
     whole=$(contents "$name" "$dir/whole/$name")
-    run 0 replay -q --to "$(target "$name" "$to")" --account json "$@"
+    run "$(status_of "$to")" replay -q --to "$(target "$name" "$to")" --account json "$@"
     same "$what: the records" "$whole" "$(contents "$name" "$to")"
     same "$what: the account" "$(cat "$dir/whole/$name.account")" "$(tail -n 1 "$dir/err")"
     # Releases read it from the main file's header.
@@ -43,7 +48,7 @@ uninterrupted() {
     name=$1
     shift
     mkdir -p "$dir/whole/$name"
-    run 0 replay --to "$(target "$name" "$dir/whole/$name")" --account json "$@"
+    run "$(status_of "$dir/whole/$name")" replay --to "$(target "$name" "$dir/whole/$name")" --account json "$@"
     tail -n 1 "$dir/err" >"$dir/whole/$name.account"
 }
 

@@ -71,7 +71,8 @@ damaged_logs
 refused 1 "of $dir/corrupt/txns-0/00000000000000000000.log" -d "$dir/corrupt"
 
 for flags in --format=raw --format=parquet --decode=string --isolation-level=read_uncommitted; do
-    run 0 replay -d "$LOGS" -t txns --to "$dir/$flags" "$flags"
+    case $flags in *=raw | *=string) wanted=3 ;; *) wanted=0 ;; esac # some values are binary
+    run $wanted replay -d "$LOGS" -t txns --to "$dir/$flags" "$flags"
     refused 1 "was written with ${flags%=*}" --jsonl "$dir/$flags"
 done
 refused 1 "was written with --decode" --jsonl "$dir/--decode=string/txns-0.jsonl"

@@ -60,7 +60,7 @@ for flags in '--format segment' '--format segment --rotate 2KiB' '' '--compress 
     old_store krc.db $flags
 done
 old_store 'krc.db krc.lock' --format segment
-old_store 'krc.db krc.lock' --format raw
+old_store 'krc.db krc.lock' --format raw -D '<end>'
 
 # A file whose first bytes are damaged still has records.
 two_days krc.db --rotate 2KiB

@@ -31,8 +31,8 @@ def warnings_in(caplog):
     return [event.message for event in events if event.kind == krc.Kind.SCHEMA_WARNING]
 
 
-def read(topic, *flags):
-    done = logs.krc("read", "-d", topic.logs, "-J", *topic.decode, *flags)
+def read(topic, *flags, status=0):
+    done = logs.krc("read", "-d", topic.logs, "-J", *topic.decode, *flags, status=status)
     values = [json.loads(line).get("value") for line in done.stdout.splitlines()]
     return values, done.stderr.decode()
 
@@ -63,7 +63,7 @@ def test_an_unusable_schema_has_its_own_error_and_one_warning(topic, caplog, why
         assert not isinstance(error := caught.value, errors.DecodeError | ValueError)
         assert (error.topic, error.offset) == (batch.topic, batch[0].offset)
     (warning,) = warnings_in(caplog)
-    values, said = read(topic)
+    values, said = read(topic, status=3)
     assert why in warning and values == [None] * 3 and said.count(warning) == 1
 
 

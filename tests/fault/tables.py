@@ -42,7 +42,7 @@ PRUNE = "prune disk/to --before @4102444800000 --execute"  # all that is finishe
 RESTORE = f"restore {ONLINE} --map-topic t=new --execute -q"
 FIXTURE = Path("tests/data/fixtures/kafka-4.3.1").resolve()
 TYPED = Path("tests/data/decode").resolve()
-AVRO = f"-d {TYPED}/logs -t orders --decode avro:{TYPED}/order.avsc"
+AVRO = f"-d {TYPED}/logs -t orders --decode key=q,value=avro:{TYPED}/order.avsc"
 TLS = "-X security.protocol=SSL -X ssl.truststore.location=../cert.pem"
 SCRAM = ("-X security.protocol=SASL_PLAINTEXT -X sasl.mechanism=SCRAM-SHA-256 "
          "-X sasl.username=user -X sasl.password=pencil")

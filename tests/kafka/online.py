@@ -10,7 +10,8 @@ from proxy import Proxy, Shears
 from refused import NO_HOST, check_address, check_unknown
 
 TOPICS = ("mixed", "appended", "trimmed", "compacted", "never")
-REPLAYS = {"jsonl": [], "raw": ["--format", "raw"], "segment": ["--format", "segment"],
+REPLAYS = {"jsonl": [], "raw": ["--format", "raw", "-D", "<end of value>"],
+           "segment": ["--format", "segment"],
            "packed": ["--compress", "zstd", "--rotate", "100KiB", "--jobs", "12"],
            "jobs": ["--jobs", "2"]}
 SIZES = (["max.partition.fetch.bytes=1"], ["fetch.max.bytes=1", "fetch.min.bytes=1"],

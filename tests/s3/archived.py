@@ -18,7 +18,7 @@ BACKUPS = {
     "gzip-base64": "--compress gzip --encoding base64",
     "zstd-by-hour": "--compress zstd --partition-by hour",
 }
-FORMATS = {**BACKUPS, "parquet": "--format parquet", "raw": "--format raw"}
+FORMATS = {**BACKUPS, "parquet": "--format parquet", "raw": "--format raw -D <end>"}
 
 PYTHON = """
 import krc, sys

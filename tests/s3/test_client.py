@@ -35,7 +35,7 @@ def replay(log, to, *flags, status=0):
         "--format parquet --jobs 3",
         "--format parquet --partition-by hour --decode value=json",
         "--partition-by day --compress zstd",
-        "--format raw --partition-by hour --compress gzip --grep 1",
+        "--format raw -D <end> --partition-by hour --compress gzip --grep 1",
     ],
 )
 def test_objects_equal_local_files(minio, proxy, tmp_path, flags):
@@ -44,8 +44,9 @@ def test_objects_equal_local_files(minio, proxy, tmp_path, flags):
         proxy.forward(r) if r.is_signed_with(SECRET) else error(403, "BotocoreDisagrees")
     )
     flags = [*flags.split(), "-t", "txns", "-t", "^codec.*"]
-    local = replay(REAL, tmp_path, *flags)
-    assert sorted(replay(REAL, prefix, *flags).splitlines()) == sorted(local.splitlines())
+    status = 3 if "--decode" in flags else 0  # most values are not JSON
+    local, remote = (replay(REAL, to, *flags, status=status) for to in (tmp_path, prefix))
+    assert sorted(remote.splitlines()) == sorted(local.splitlines())
     assert replay(REAL, prefix, *flags).count("\n") == replay(REAL, tmp_path, *flags).count("\n")
     assert prefix.contents() == contents(tmp_path) != {}
     listed = krc("files", tmp_path, "-J").stdout.decode().replace(str(tmp_path), prefix.url)
@@ -87,6 +88,7 @@ def test_parts_from_the_scratch_file_survive_damage(prefix, proxy, tmp_path, con
         "spool.memory.bytes=500000",
         "-X",
         f"s3.connections={connections}",
+        status=3,  # random values contain the delimiter
     )
     assert list(prefix.contents().values()) == [b"\n".join(values) + b"\n"]
     assert proxy.kinds.count("part") == 6

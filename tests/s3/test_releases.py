@@ -48,7 +48,8 @@ def test_killed_after_every_request_of_the_second_run(minio, proxy, release, nam
     for count in range(first_published, len(requests) + 1):
         prefix = Prefix(minio)
         play(proxy, requests[:count], prefix)
-        krc("replay", *SOURCE, "--to", prefix, "--format", name)
+        done = krc("replay", *SOURCE, "--to", prefix, "--format", name, status=None)
+        assert done.returncode == (3 if b"contains the delimiter" in done.stderr else 0), count
         assert contents(prefix) == contents(whole) and not prefix.uploads(), count
         assert sum(file["records"] for file in prefix.files()) == 106
 

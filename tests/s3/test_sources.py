@@ -107,7 +107,7 @@ def test_all_commands(archive, cluster, tmp_path, monkeypatch, format, place):
 @pytest.mark.parametrize("place", PLACES)
 @pytest.mark.parametrize("format", ["parquet", "raw"])
 def test_other_formats_are_listed_and_verified(archive, format, place):
-    path = archive(place, *TXNS, *SMALL, "--format", format)
+    path = archive(place, *TXNS, *SMALL, *FORMATS[format].split())
     assert re.findall(rb"records (\d+)", krc("verify", "-d", path).stdout) == [b"106", b"122"]
     assert len(rows("topics", "-d", path)) == 2
     assert f"with --format {format}".encode() in krc("read", "-d", path, status=1).stderr
