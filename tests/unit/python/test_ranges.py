@@ -35,7 +35,8 @@ def replay(brokers, tmp_path):
 @pytest.mark.parametrize("jobs", [1, 2])
 @pytest.mark.parametrize(
     "wrong",
-    ["--from-beginning", "-o2", "-o-9", f"-o@{TIME}", "-o9", "--until=5", f"--until=@{TIME + 5000}"],
+    ["--from-beginning", "-o2", "-o-9", f"-o@{TIME}", "-o9", "--until=5",
+     f"--until=@{TIME + 5000}"],
 )
 def test_no_partition_is_written(wrong, jobs, replay, tmp_path):
     replay("-p1", "-o4", "--until", 7)
