@@ -79,7 +79,7 @@ static void build(const struct scene *s)
 static int read_five(int timeout_ms)
 {
     for (int i = 0; i < 5; i++)
-        ck_assert_int_eq(read_within(SOON_MS), 1);
+        ck_assert_int_eq(read_within(timeout_ms > 0 ? SOON_MS : timeout_ms), 1);
     return read_within(timeout_ms);
 }
 
