@@ -11,7 +11,8 @@
 
 bool krc_is_loss(const struct krc_event *event)
 {
-    return event->type != KRC_EVENT_NOTE && krc_event_level(event) == KRC_LEVEL_ERROR;
+    return event->type != KRC_EVENT_NOTE && event->type != KRC_EVENT_INCOMPLETE &&
+           krc_event_level(event) == KRC_LEVEL_ERROR;
 }
 
 static bool is_urgent_note(const struct krc_event *event)
@@ -19,15 +20,10 @@ static bool is_urgent_note(const struct krc_event *event)
     return event->type == KRC_EVENT_NOTE && krc_event_kind(event) == KRC_KIND_LIKELY_BUG;
 }
 
-static bool is_cause_of_failure(const struct krc_event *event)
-{
-    return event->type == KRC_EVENT_NOTE && krc_event_kind(event) == KRC_KIND_END_INCOMPLETE;
-}
-
 static bool is_minor(const struct krc_event *event)
 {
     return event->type == KRC_EVENT_CAUGHT_UP ||
-           (event->type == KRC_EVENT_NOTE && !is_urgent_note(event) && !is_cause_of_failure(event));
+           (event->type == KRC_EVENT_NOTE && !is_urgent_note(event) && !krc_fails_end(event));
 }
 
 static void take_loss(krc *handle)
@@ -74,7 +70,7 @@ void krc_push_event(krc *handle, const struct krc_event *event)
         return;
     }
     krc_log_event(handle->config, event);
-    if (is_cause_of_failure(event))
+    if (krc_fails_end(event))
         krc_shortfall_add(&handle->end.shortfall, event);
     /* In one poll, each partition may catch up, with a note about its end. */
     if (is_minor(event) && handle->minor_events >= KRC_EVENTS_KEPT &&

@@ -123,7 +123,7 @@ int krc_report_lost_folders(krc *handle, const char *topic, krc_error *error)
         KRC_TRY(krc_pattern_new(&pattern, topic, error));
     for (size_t i = 0; i < lost->count; i++) {
         const struct krc_lost_folder *l = &lost->list[i];
-        if (!l->is_certain || !krc_topic_matches(handle->config, topic, pattern, l->topic))
+        if (!krc_topic_matches(handle->config, topic, pattern, l->topic))
             continue;
         struct krc_event cause = krc_note_event(
             KRC_KIND_END_INCOMPLETE, l->topic,

@@ -84,4 +84,11 @@ void krc_shortfall_add(struct krc_shortfall *shortfall, const struct krc_event *
 /* Returns KRC_E_INCOMPLETE if there are causes, and forgets them. */
 int krc_shortfall_take(struct krc_shortfall *shortfall, krc_error *error) KRC_MUST_USE;
 
+/* Returns whether the event is a cause for which a run fails at its end. */
+static inline bool krc_fails_end(const struct krc_event *event)
+{
+    return event->type == KRC_EVENT_INCOMPLETE ||
+           (event->type == KRC_EVENT_NOTE && krc_event_kind(event) == KRC_KIND_END_INCOMPLETE);
+}
+
 #endif

@@ -4,14 +4,14 @@ from collections.abc import Sequence
 from . import _native
 from ._calls import log
 from ._consumer import Consumer
-from ._findings import Findings, FindingSeverity
+from ._findings import Findings
 from ._native import lib
 from ._types import Account, Event, EventType
 
 
 def absent_partitions(source: Consumer, topics: Sequence[str], until: int,
                       findings: Findings | None) -> Event | None:
-    """An event that names them: LOST, or INCOMPLETE if they may have been moved.  It is logged."""
+    """An event that names them: its type is LOST.  It is logged."""
     wants = _native.Wants(lambda _, topic, _partition: topic.decode() in topics)
     own = Findings()
     for one in (own, findings):
@@ -19,9 +19,8 @@ def absent_partitions(source: Consumer, topics: Sequence[str], until: int,
             lib.krc_findings_add_absent(one._pointer, source._handle, wants, None, until)
     for found in own:
         log.warning("%s", found.message)
-        is_lost = found.severity is FindingSeverity.INCOMPLETE
         start = found.from_offset or 0
-        return Event(EventType.LOST if is_lost else EventType.INCOMPLETE, found.topic or "",
+        return Event(EventType.LOST, found.topic or "",
                      found.partition, start, found.to_offset or start, Account(*[0] * 8),
                      found.message)
     return None

@@ -158,7 +158,7 @@ class Reading:
         lib.krc_arrow_report(range._builder.pointer)  # of a use that ended early
         self.partitions = consumer.partitions(*range._topics)
         absent = absent_partitions(consumer, range._topics, range._until, range._findings)
-        if absent is not None and absent.type is EventType.LOST:
+        if absent is not None:
             self.report_loss(absent.message)
         starts = window_starts(consumer, self.partitions, range._start, range._until)
         if early_ends := range._assign(consumer, dict(zip(self.partitions, starts, strict=True))):

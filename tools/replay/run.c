@@ -19,8 +19,7 @@ void krc_run_report(void *arg, const struct krc_event *event)
     pthread_mutex_lock(&run->mutex);
     krc_log_event(run->config, &copy);
     krc_losses_add_event(&run->losses, &copy);
-    if (krc_event_kind(&copy) == KRC_KIND_END_INCOMPLETE ||
-        krc_event_kind(&copy) == KRC_KIND_WINDOW_UNPROVEN)
+    if (krc_fails_end(&copy) || krc_event_kind(&copy) == KRC_KIND_WINDOW_UNPROVEN)
         krc_shortfall_add(&run->shortfall, &copy);
     if (run->options->event != NULL)
         run->options->event(run->options->arg, &copy);
