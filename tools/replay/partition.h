@@ -71,6 +71,8 @@ struct krc_partition_writer {
     struct krc_partition_query policy;
     /* The cleanup.policy that is stored for the current history. */
     enum krc_stored_policy stored_policy;
+    /* The age of the output's newest record when this run began; 0: no tombstone is in doubt. */
+    int64_t unseen_ms;
     struct krc_joined joined;
     struct krc_health *health; /* NULL: the replay does not follow */
     struct krc_patient_ops patient;
