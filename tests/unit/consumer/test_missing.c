@@ -320,7 +320,7 @@ START_TEST(a_torn_tail_ends_the_log)
     make_bytes.len -= 7;
     make_segment(0);
     see_committed();
-    check_saw("0-4", "0-5: delivered 5");
+    check_saw("0-4 !KRC_E_INCOMPLETE", "0-5: delivered 5");
     ck_assert_str_eq(saw.events.text, "incomplete 5 5");
     ck_assert_int_eq(saw.at.log_end_offset, 5);
     make_plain(0, 5);
@@ -360,7 +360,7 @@ START_TEST(an_end_before_the_high_watermark)
     make_segment(0);
     tempdir_write_text("data/replication-offset-checkpoint", "0\n1\nt 0 10\n");
     see_committed();
-    check_saw("0-4", "0-5: delivered 5");
+    check_saw("0-4 !KRC_E_INCOMPLETE", "0-5: delivered 5");
     ck_assert_str_eq(saw.events.text, "incomplete 5 10");
     check_says(saw.events.messages, "its checkpoints say 10");
     see_until(7);
@@ -391,7 +391,7 @@ START_TEST(an_open_transaction_before_a_missing_end)
     make_segment(0);
     tempdir_write_text("data/replication-offset-checkpoint", "0\n1\nt 0 10\n");
     see_committed();
-    check_saw("0-1", "0-2: delivered 2");
+    check_saw("0-1 !KRC_E_INCOMPLETE", "0-2: delivered 2");
     see_until(10);
     check_saw("0-1 4-5", "0-10: delivered 4, lost 4, skipped 2");
     ck_assert_str_eq(saw.events.text, "skipped 2 4; lost 6 10");
@@ -411,7 +411,7 @@ START_TEST(no_segment_is_left)
     tempdir_write_text("data/t-0/leader-epoch-checkpoint", "0\n0\n");
     tempdir_write_text("data/recovery-point-offset-checkpoint", "0\n1\nt 0 10\n");
     see_committed();
-    check_saw("", "0-0");
+    check_saw("!KRC_E_INCOMPLETE", "0-0");
     check_says(saw.events.messages, "the log ends at offset 0");
     see_until(10);
     check_saw("", "0-10: lost 10");
@@ -425,7 +425,7 @@ START_TEST(a_log_start_beyond_the_end)
     make_segment(0);
     tempdir_write_text("data/log-start-offset-checkpoint", "0\n1\nt 0 400\n");
     see_committed();
-    check_saw("", "400-400");
+    check_saw("!KRC_E_INCOMPLETE", "400-400");
     check_says(saw.events.messages,
                "the checkpointed log start offset 400 is beyond the end of the log: offsets 0 to "
                "9 count as deleted");
