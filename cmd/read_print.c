@@ -102,7 +102,14 @@ static int format_record(struct reading *r, const struct krc_batch_info *batch,
 /* A failure ends the reading before this record, as -c does, so the printed ones are committed. */
 static bool decode(struct reading *r, const struct krc_batch_info *info, struct krc_record *record)
 {
+    const struct read_options *options = r->options;
+    bool has_format = options->output == READ_DELIMITED || options->output == READ_FORMAT;
     krc_error error;
+    if (has_format &&
+        !cmd_format_uses(&options->format, "kK")) /* what is not shown cannot be wrong */
+        record->key = (struct krc_bytes){0};
+    if (has_format && !cmd_format_uses(&options->format, "sSR"))
+        record->value = (struct krc_bytes){0};
     if (krc_text_decode(r->out, info, record, &error) == KRC_OK)
         return true;
     cmd_fail_in_time(&r->options->source, r->gave_up, &error);

@@ -584,7 +584,7 @@ enum krc_level {
     X(KRC_KIND_BEYOND_END, KRC_LEVEL_WARNING, "a batch crosses the end of its log")              \
     X(KRC_KIND_NO_SCHEMAS, KRC_LEVEL_WARNING, "records are saved without their schemas")         \
     X(KRC_KIND_UNPROVEN, KRC_LEVEL_WARNING, "an archive may contain unread records")             \
-    X(KRC_KIND_LEFT_OUT, KRC_LEVEL_WARNING, "an archive has records that were not asked for")    \
+    X(KRC_KIND_LEFT_OUT, KRC_LEVEL_WARNING, "an archive has records that are not read")          \
     X(KRC_KIND_FILE_MISSING, KRC_LEVEL_ERROR, "a file of an archive is missing")                 \
     X(KRC_KIND_MANIFEST_OUTDATED, KRC_LEVEL_ERROR, "an archive has files after its last commit") \
     X(KRC_KIND_FINDING, KRC_LEVEL_WARNING, "a call of krc-admin.h warns; see Findings")          \
@@ -1822,8 +1822,8 @@ KRC_API void krc_config_set_caught_up(krc_config *config, krc_caught_up_fn *caug
  * `until`.  If `until` is also a time, the call first waits for open transactions that hide the
  * start, which uses up part of the handle's "window.wait.ms".
  *
- * It raises KRC_KIND_WINDOW_UNPROVEN if deleted records may belong to the range; with
- * "replay.start.ms", it leaves this check to krc_replay.  Its notes go to the note callback if
+ * If deleted records may belong to the range, it raises KRC_KIND_WINDOW_UNPROVEN, and the handle's run
+ * ends with KRC_E_INCOMPLETE.  With "replay.start.ms", it leaves this check to krc_replay.  Its notes go to the note callback if
  * there is one, or else to the list of findings, or else to the events.
  */
 KRC_API int krc_list_window_starts(krc *handle, struct krc_offset_query *queries, size_t count,

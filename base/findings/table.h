@@ -145,10 +145,10 @@
       "Put it back, or run krc repair on a backup. If you have moved it, name that place with a second -d. If you have deleted " \
       "it on purpose, record that with krc prune --missing-only.") \
     X(MANIFEST_OUTDATED, "manifest-outdated", INCOMPLETE, \
-      "The archive has newer files or points than its list of files knows. It was probably " \
-      "copied while a replay wrote to it.", \
-      "Copy krc.db or _krc/ again from the original. If that is gone, run krc repair on a " \
-      "backup.") \
+      "The archive has files or points that its list of files does not know. It was probably " \
+      "copied while a replay wrote to it, or it contains a stray copy of a file.", \
+      "Remove a stray copy. Otherwise copy krc.db or _krc/ again from the original. If that is " \
+      "gone, run krc repair on a backup.") \
     X(NOT_CONSISTENT, "not-consistent", INCOMPLETE, \
       "The restore would write only a part of a transaction, or group offsets that do not match " \
       "the records, or its restore point is not proven to be consistent. Or a standby's topic " \

@@ -3,6 +3,7 @@
  */
 #include "cmd/common/decode_flags.h"
 
+#include <ctype.h>
 #include <string.h>
 
 #include "cmd/common/report.h"
@@ -18,12 +19,25 @@ static int set_type(krc_config *config, const char *text)
     return status == CMD_DONE ? cmd_configure(config, "decode.value", text) : status;
 }
 
+/* Takes the next type from a list.  A comma before a number or a UUID is part of avro:FILE:ID,ID. */
+static char *take_type(char **list)
+{
+    char *type = *list, *comma = strchr(type, ',');
+    while (comma != NULL &&
+           (isdigit((unsigned char)comma[1]) || strspn(comma + 1, "0123456789abcdefABCDEF-") == 36))
+        comma = strchr(comma + 1, ',');
+    if (comma != NULL)
+        *comma++ = '\0';
+    *list = comma;
+    return type;
+}
+
 static int set_types(void *target, const struct cmd_flag *flag, const char *typed, char *value)
 {
     int status = CMD_DONE;
     (void)flag, (void)typed;
     while (status == CMD_DONE && value != NULL)
-        status = set_type(((struct cmd_source *)target)->config, strsep(&value, ","));
+        status = set_type(((struct cmd_source *)target)->config, take_type(&value));
     return status;
 }
 
@@ -36,7 +50,8 @@ static int set_registry(void *target, const struct cmd_flag *flag, const char *t
 const struct cmd_flag cmd_decode_flags[] = {
     {'s', "decode", "TYPES",
      "decode to JSON, or to the columns of Parquet: key=TYPE,value=TYPE, or one TYPE for both. "
-     "avro (by --registry), avro:FILE (by an .avsc file), bare-avro:FILE (data without a schema "
+     "avro (by --registry), avro:FILE (by an .avsc file), avro:FILE:ID,ID (for these "
+     "schema ids), bare-avro:FILE (data without a schema "
      "id), protobuf:registry, protobuf:FILE (by a .proto file or a descriptor set), "
      "bare-protobuf:FILE:MESSAGE, protobuf (only schema id and indexes), json, json:FILE (by a "
      "JSON "

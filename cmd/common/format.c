@@ -124,6 +124,14 @@ bool cmd_format_delimited(struct cmd_format *format, const char *key_delimiter,
     return true;
 }
 
+bool cmd_format_uses(const struct cmd_format *format, const char *letters)
+{
+    for (size_t i = 0; i < format->count; i++)
+        if (strchr(letters, format->pieces[i].kind) != NULL)
+            return true;
+    return false;
+}
+
 void cmd_format_free(struct cmd_format *format)
 {
     free(format->pieces);

@@ -34,6 +34,9 @@ int cmd_format_record(const struct cmd_format *format, const struct krc_batch_in
                       const struct krc_record *record, krc_text *out,
                       krc_error *error) KRC_MUST_USE;
 
+/* Returns whether the format has a % with any of these letters. */
+bool cmd_format_uses(const struct cmd_format *format, const char *letters);
+
 void cmd_format_free(struct cmd_format *format);
 
 #endif

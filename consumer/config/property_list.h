@@ -56,7 +56,7 @@ enum {
         "outside the archive."), \
     P_FLAG(P_DECODING, "arrow.strict", "true", is_arrow_strict, \
         "Makes the conversion to Arrow fail if a record cannot be decoded, does not fit the " \
-        "columns, or has fields that its .proto file does not declare. With false, the row has " \
+        "columns, or has fields that its schema file does not declare. With false, the row has " \
         "null there, and krc only warns. krc.read has allow_loss instead."), \
     P_MS(P_COMMITS, "auto.commit.interval.ms", "5000", commit_interval_ms, 0, INT32_MAX, \
         "The time between automatic commits."), \
@@ -192,8 +192,9 @@ enum {
     P_KEPT(P_DECODING, "decode.key", "as decode.value", "bytes", \
         "How keys are decoded; see decode.value."), \
     P_KEPT(P_DECODING, "decode.value", \
-        "bytes, avro, avro:FILE, bare-avro:FILE, json, json:FILE, protobuf, protobuf:registry, " \
-        "protobuf:FILE, bare-protobuf:FILE:MESSAGE, string, uuid, letters for numbers", "bytes", \
+        "bytes, avro, avro:FILE, avro:FILE:ID,ID, bare-avro:FILE, json, json:FILE, protobuf, " \
+        "protobuf:registry, protobuf:FILE, bare-protobuf:FILE:MESSAGE, string, uuid, letters for " \
+        "numbers", "bytes", \
         "How values are decoded (--decode). It applies to krc read, replays, krc_decode_value " \
         "and Python's decoded_values(). krc_next always returns the raw bytes."), \
     P_BYTES(P_FETCHING, "decompressed.batch.max.bytes", "268435456", max_decompressed_bytes, 1, \

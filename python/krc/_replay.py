@@ -41,8 +41,9 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
     After a crash, call it again: the output has the records of one undisturbed call.  It ends at
     the present end, or with `follow`, when `stop` returns true.  Callbacks run one at a time in
     any thread; an exception in one stops the replay, and is raised here.  If a partition fails, the
-    others continue, and the first Error is raised.  If records are left out, it writes the rest,
-    and raises IncompleteError.  Without `on_event` and `findings`, it raises LostError at its end
+    others continue, and the first Error is raised.  If records are left out, or values are null
+    or wrong, it writes the rest, and raises IncompleteError.
+    Without `on_event` and `findings`, it raises LostError at its end
     for the losses that it has found; the next call continues after them.
     `start` and `until` are offsets or times, as in read().  Without `start`, a new output starts
     at the beginning.  MismatchError: the range contradicts the output.  A file's "isolation.level"

@@ -100,6 +100,22 @@ def test_the_delimiter_in_a_raw_value(tmp_path, value, delimiter, count):
     assert outcome("replay", "-d", logs, *flags, status=0) == set()
 
 
+def test_what_is_not_printed_need_not_be_decodable(tmp_path, avro):
+    logs = write_log(tmp_path / "logs", [Record(framed(1, 5, 3), b"plain key")])
+    assert outcome("read", "-d", logs, "--decode", avro, status=0) == set()
+    assert outcome("read", "-d", logs, "--decode", avro, "-K=") == {"null-fields"}
+
+
+@pytest.mark.parametrize("how", [{"format": "raw"}, {"format": "parquet"}, {"jobs": 2}])
+def test_a_replay_in_python_raises_once(tmp_path, avro, how):
+    properties = {"log.dirs": write_log(tmp_path / "logs", [Record(b"a\nb")])}
+    properties["decode.value"] = "bytes" if how.get("format") == "raw" else avro
+    with pytest.raises(library.errors.IncompleteError, match="null or wrong"):
+        library.replay(properties, "t", to=tmp_path / "out", **how)
+    (result,) = library.replay(properties, "t", to=tmp_path / "out", **how)
+    assert result.account.delivered == 1
+
+
 # ---- A second schema id.  Schema 2 has the fields of schema 1 in the other order.
 
 
@@ -115,12 +131,20 @@ def test_the_first_id_is_that_of_the_topic(tmp_path, avro):
     assert prices("-d", logs, "--decode", f"value={avro}", status=3) == [None, 500, None, 600]
 
 
+def test_another_partition_expects_the_stored_id(tmp_path, avro):
+    logs = write_log(tmp_path / "logs", [Record(framed(2, 3, 500))])
+    write_log(logs, [Record(framed(1, 500, 3))], "t-1")
+    words = "replay", "-d", logs, "-t", "t", "--to", tmp_path / "out", "--decode", f"value={avro}"
+    assert outcome(*words, "-p", 1, status=0) == set()
+    assert outcome(*words, "-p", 0) == {"null-fields"}
+
+
 @pytest.mark.parametrize(("frame", "name"), [(framed, str), (of_glue, lambda i: uuid.UUID(int=i))])
 def test_named_ids(tmp_path, avro, frame, name):
     logs = write_log(tmp_path / "logs", [Record(frame(id, id, 0)) for id in (2, 1, 3)])
-    named = f"-Xdecode.value={avro}:{name(1)},{name(3)}"
+    named = f"--decode=value={avro}:{name(1)},{name(3)}"
     assert prices("-d", logs, named, status=3) == [None, 1, 3]
-    assert prices("-d", logs, f"{named},{name(2)}", status=0) == [2, 1, 3]
+    assert prices("-d", logs, f"{named},{name(2)},key=string", status=0) == [2, 1, 3]
 
 
 @pytest.mark.parametrize("ids", ["", "1,", "-1", "1 2", "latest"])

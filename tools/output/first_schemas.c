@@ -34,6 +34,9 @@ static int restore_ids(const struct krc_output *out, const char *topic, enum krc
     if (fingerprint != stored->fingerprint)
         *stored = (struct krc_first_schema){fingerprint, -1,
                                             stored->id >= 0 ? stored->id : stored->former_id};
+    if (stored->id < 0 && krc_writer_ids_of(ids, topic).first < 0)
+        KRC_TRY(
+            krc_store_find_first_schema(out->db, topic, which == KRC_RECORD_VALUE, stored, error));
     int differs = krc_writer_ids_restore(
         ids, topic, (struct krc_topic_ids){stored->id, stored->former_id}, error);
     if (differs == 1)

@@ -383,7 +383,9 @@ static int run_all(struct krc_replay_run *run, krc_error *error)
     krc_spellings_free(&run->spellings);
     krc_committer_free(&run->committer);
     krc_output_close(&run->output, rc < 0 && !stays);
-    return rc < 0 ? rc : krc_shortfall_take(&run->shortfall, error);
+    KRC_TRY(rc);
+    KRC_TRY(krc_shortfall_take(&run->shortfall, error));
+    return krc_return(run->wrong_value.code, &run->wrong_value, error);
 }
 
 static int check_and_run(struct krc_replay_run *run, krc_error *error)

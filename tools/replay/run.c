@@ -11,6 +11,20 @@
 #include "output/policy.h"
 #include "store_tables/sinks.h"
 
+static void keep_wrong_value(struct krc_replay_run *run, const struct krc_event *event)
+{
+    enum krc_kind kind = krc_event_kind(event);
+    if (run->wrong_value.code != KRC_OK ||
+        (kind != KRC_KIND_NULL_ROWS && kind != KRC_KIND_FIELDS_DROPPED &&
+         kind != KRC_KIND_DELIMITER_IN_VALUE))
+        return;
+    int rc = krc_fail(&run->wrong_value, KRC_E_INCOMPLETE,
+                      "all records are written, but some values are null or wrong: %s%s%.700s",
+                      event->topic, *event->topic != '\0' ? ": " : "", event->message);
+    krc_error_at(&run->wrong_value, event->topic, event->partition, -1, -1);
+    (void)krc_error_set_kind(kind, rc, &run->wrong_value);
+}
+
 void krc_run_report(void *arg, const struct krc_event *event)
 {
     struct krc_replay_run *run = arg;
@@ -21,6 +35,7 @@ void krc_run_report(void *arg, const struct krc_event *event)
     krc_losses_add_event(&run->losses, &copy);
     if (krc_fails_end(&copy) || krc_event_kind(&copy) == KRC_KIND_WINDOW_UNPROVEN)
         krc_shortfall_add(&run->shortfall, &copy);
+    keep_wrong_value(run, &copy);
     if (run->options->event != NULL)
         run->options->event(run->options->arg, &copy);
     pthread_mutex_unlock(&run->mutex);

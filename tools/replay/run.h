@@ -74,6 +74,7 @@ struct krc_replay_run {
     /* Collects the lost offsets for findings.  `mutex` guards it. */
     struct krc_replay_losses losses;
     struct krc_shortfall shortfall;
+    krc_error wrong_value; /* about the first record that was not written as it is; code 0: none */
     pthread_mutex_t mutex; /* guards the fields below, and the callbacks */
     _Atomic(enum krc_run_state) state;
     /* The group's coordinator does not respond, so no more offsets are sent to it. */

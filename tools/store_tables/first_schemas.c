@@ -35,6 +35,23 @@ int krc_store_load_first_schemas(struct krc_store *store, const char *topic, int
     return rc;
 }
 
+int krc_store_find_first_schema(struct krc_store *store, const char *topic, bool is_value,
+                                struct krc_first_schema *first, krc_error *error)
+{
+    struct krc_sql_query q = krc_sql_prepare(
+        store, KRC_FIND_FIRST_SCHEMA,
+        "SELECT schema_id FROM first_schemas WHERE topic = ? AND is_value = ?"
+        " AND fingerprint = ? AND schema_id IS NOT NULL ORDER BY partition LIMIT 1");
+    krc_sql_bind_text(&q, topic);
+    krc_sql_bind_number(&q, is_value);
+    krc_sql_bind_number(&q, first->fingerprint);
+    int rc = krc_sql_step(&q, "read a sink", error);
+    if (rc == 1)
+        first->id = sqlite3_column_int64(q.statement, 0);
+    krc_sql_finish(&q);
+    return rc;
+}
+
 int krc_store_put_first_schemas(struct krc_store *store, const char *topic, int32_t partition,
                                 const struct krc_first_schema first[2], krc_error *error)
 {

@@ -19,6 +19,11 @@ int krc_store_create_first_schemas(struct krc_store *store, krc_error *error) KR
 /* In these arrays, the keys precede the values.  An element without a row is not changed. */
 int krc_store_load_first_schemas(struct krc_store *store, const char *topic, int32_t partition,
                                  struct krc_first_schema first[2], krc_error *error) KRC_MUST_USE;
+
+/* Finds the row of any partition of the topic that has an id for this fingerprint. */
+int krc_store_find_first_schema(struct krc_store *store, const char *topic, bool is_value,
+                                struct krc_first_schema *first, krc_error *error) KRC_MUST_USE;
+
 int krc_store_put_first_schemas(struct krc_store *store, const char *topic, int32_t partition,
                                 const struct krc_first_schema first[2],
                                 krc_error *error) KRC_MUST_USE;

@@ -255,18 +255,6 @@ def policy_unknown(s):
 
 
 @row(0)
-def window_unproven(s):
-    brokers = s.stack.enter_context(Scripted(BUILD / "tests/backup/cluster"))
-    brokers.tell("create t 1")
-    brokers.tell("set t retention.ms 3600000")
-    brokers.tell("set t retention.bytes -1")
-    for later_ms in 0, 5:
-        brokers.tell("produce t 0 0", TIME + later_ms, "k v")
-    brokers.tell("trim t 0 1")
-    return Job("moment", "t", TIME, {"bootstrap.servers": brokers.address})
-
-
-@row(0)
 def gap_unproven(s):
     return Job("jsonl", "t", s.out, s.cluster("hidden-gap"))
 
@@ -325,6 +313,18 @@ def left_out(s):
 def log_unproven(s):
     checkpoint(logs := s.logs(), "replication", "t 0 12")
     return Job("jsonl", "t", s.out, {"log.dirs": logs})
+
+
+@row(3)
+def window_unproven(s):
+    brokers = s.stack.enter_context(Scripted(BUILD / "tests/backup/cluster"))
+    brokers.tell("create t 1")
+    brokers.tell("set t retention.ms 3600000")
+    brokers.tell("set t retention.bytes -1")
+    for later_ms in 0, 5:
+        brokers.tell("produce t 0 0", TIME + later_ms, "k v")
+    brokers.tell("trim t 0 1")
+    return Job("moment", "t", TIME, {"bootstrap.servers": brokers.address})
 
 
 @row(3)

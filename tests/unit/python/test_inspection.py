@@ -23,7 +23,8 @@ def verdict(archive, status, name=""):
 
 @pytest.fixture(params=["jsonl", "raw", "segment", "parquet"])
 def archive(request, source, tmp_path):
-    krc.replay(source, "txns", to=tmp_path / "archive", format=request.param, rotate_bytes=4096)
+    krc.replay(source, "txns", to=tmp_path / "archive", format=request.param, rotate_bytes=4096,
+               delimiter=b"<end>" if request.param == "raw" else None)
     return tmp_path / "archive"
 
 

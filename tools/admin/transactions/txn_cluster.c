@@ -11,7 +11,6 @@
 #include "base/bytes.h"
 #include "base/vec.h"
 #include "consumer/private.h"
-#include "consumer/source/stuck.h"
 #include "scan/scan.h"
 #include "protocol/apis.h"
 
@@ -399,6 +398,7 @@ static size_t mark_unlisted(struct listing *a, enum krc_transaction_state state)
 static int find_recent_offset(struct listing *a, const struct krc_open_transactions *p,
                               int64_t *offset)
 {
+    enum { CLOCKS_APART_MS = 60000 }; /* a later timestamp proves nothing */
     struct krc_client *client = a->handle->client;
     struct krc_partition_query query = {
         KRC_QUERY_OFFSET,
@@ -409,7 +409,7 @@ static int find_recent_offset(struct listing *a, const struct krc_open_transacti
         return KRC_OK;
     KRC_TRY(krc_client_ask(client, &query, 1, a->error));
     if (query.rc >= 0 && query.offset >= 0 &&
-        !krc_timestamp_is_future(query.found_timestamp, krc_now_ms()))
+        query.found_timestamp < krc_now_ms() + CLOCKS_APART_MS)
         *offset = query.offset;
     return KRC_OK;
 }
