@@ -7,12 +7,10 @@
 
 #include "consumer/config/properties.h"
 
-/* Returns whether a file has given the property another value than its default. */
-static bool is_borrowed(const krc_config *config, const char *name)
+static bool has_default(const krc_config *config, const char *name)
 {
     const struct krc_property_row *row = &krc_property_table[krc_property_find(name)];
-    return krc_config_is_from_file(config, name) &&
-           strcasecmp(krc_config_text(config, name), krc_row_text(row, KRC_ROW_DEFAULT)) != 0;
+    return strcasecmp(krc_config_text(config, name), krc_row_text(row, KRC_ROW_DEFAULT)) == 0;
 }
 
 static void note_borrowed(krc_config *config, bool is_first, const char *name)
@@ -38,11 +36,13 @@ int krc_config_borrow(krc_config *config, enum krc_borrower borrower, krc_error 
         bool is_store = strcmp(names[i], "offset.store.file") == 0;
         bool names_rows =
             strcmp(names[i], "group.id") == 0 && (is_replay || *config->store_file != '\0');
-        if (!is_borrowed(config, names[i]) || (is_store && is_replay))
+        if (!krc_config_is_from_file(config, names[i]) || (is_store && is_replay))
             continue;
-        note_borrowed(config, is_first,
-                      names_rows ? "group.id (it only names the stored offsets)" : names[i]);
-        is_first = false;
+        if (!has_default(config, names[i])) {
+            note_borrowed(config, is_first,
+                          names_rows ? "group.id (it only names the stored offsets)" : names[i]);
+            is_first = false;
+        }
         if (!names_rows)
             KRC_TRY(krc_config_unset(config, names[i], error));
     }

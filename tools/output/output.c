@@ -52,7 +52,7 @@ static void choose_commits(struct krc_output *out)
     out->commit_interval = rotate > 0 ? krc_least(rotate, bytes) : bytes;
 }
 
-static void init(struct krc_output *out, struct krc_output_kind kind, const krc_config *config,
+static void init(struct krc_output *out, struct krc_output_kind kind, krc_config *config,
                  const krc_replay_options *options)
 {
     int64_t hours = options->rotate_hours;
@@ -169,7 +169,7 @@ static int check_group(const krc_config *config, const krc_replay_options *optio
                     config->group_id);
 }
 
-int krc_output_open(struct krc_output *out, struct krc_output_kind kind, const krc_config *config,
+int krc_output_open(struct krc_output *out, struct krc_output_kind kind, krc_config *config,
                     const krc_replay_options *options, struct krc_field_decoder *decoder,
                     const struct krc_cluster_here *here, krc_error *error)
 {

@@ -34,7 +34,7 @@ static inline bool krc_output_is_shared(const struct krc_output_kind *kind)
 #define KRC_CLUSTER_SETTING "cluster.id"
 
 struct krc_output {
-    const krc_config *config;
+    krc_config *config;
     /* The replay's options, with defaults filled in for the delimiter and the compression level. */
     krc_replay_options options;
     struct krc_output_kind kind;
@@ -87,9 +87,10 @@ struct krc_output {
 
 /*
  * Creates the output if necessary, takes the lock, opens the store, and compares this run's
- * settings and range with the output's.  Call krc_output_close even after a failure.
+ * settings and range with the output's.  If `config` does not set isolation.level, it gets the
+ * output's level.  Call krc_output_close even after a failure.
  */
-int krc_output_open(struct krc_output *out, struct krc_output_kind kind, const krc_config *config,
+int krc_output_open(struct krc_output *out, struct krc_output_kind kind, krc_config *config,
                     const krc_replay_options *options, struct krc_field_decoder *decoder,
                     const struct krc_cluster_here *here, krc_error *error) KRC_MUST_USE;
 

@@ -190,11 +190,24 @@ static int store_or_compare(struct krc_output *out, const struct setting *settin
     return KRC_OK;
 }
 
+/* An output keeps its level, unless the run asks for another one, which is then refused. */
+static int adopt_isolation(struct krc_output *out, krc_error *error)
+{
+    static const char name[] = "isolation.level";
+    const char *level = "";
+    if (krc_config_given(out->config, name) != NULL)
+        return KRC_OK;
+    KRC_TRY(krc_store_get_setting(out->db, name, &level, error));
+    return strcmp(level, "read_uncommitted") == 0 ? krc_config_set(out->config, name, level, error)
+                                                  : KRC_OK;
+}
+
 int krc_output_check_settings(struct krc_output *out, const struct krc_cluster_here *here,
                               krc_error *error)
 {
     static const char *const periods[] = {"none", "day", "hour"};
     const krc_replay_options *o = &out->options;
+    KRC_TRY(adopt_isolation(out, error));
     const char *isolation = out->config->read_uncommitted ? "read_uncommitted" : "read_committed";
     const char *begun = "";
     char rotation[64 + KRC_TIME_FIELD_MAX], delimiter[80] = "", group[256], decode[256];

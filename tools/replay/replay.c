@@ -208,6 +208,8 @@ static int open_output(struct krc_replay_run *run, krc_error *error)
     if (run->output.upgrade_note[0] != '\0')
         krc_run_note_kind(run, KRC_KIND_STORE_UPGRADED, "", run->output.upgrade_note);
     KRC_TRY(rc);
+    if (run->client != NULL) /* the output may have chosen the level */
+        run->client->cluster.link.settings.read_committed = !run->config->read_uncommitted;
     if (run->config->ignored[0] != '\0')
         krc_run_note_kind(run, KRC_KIND_PROPERTY_IGNORED, "", run->config->ignored);
     if (krc_cluster_id_here(&here)[0] == '\0')
@@ -390,6 +392,8 @@ static int run_all(struct krc_replay_run *run, krc_error *error)
 
 static int check_and_run(struct krc_replay_run *run, krc_error *error)
 {
+    if (run->config->borrower == KRC_NOT_BORROWED)
+        KRC_TRY(krc_config_borrow(run->config, KRC_BORROWED_BY_REPLAY, error));
     KRC_TRY(krc_output_kind_of(&run->kind, run->config, run->options, error));
     int is_done = run->options->recover ? krc_replay_publish(run, error) : 0;
     if (is_done != 0)

@@ -27,8 +27,8 @@ enum krc_run_state {
 
 struct krc_replay_run {
     /* A copy of the configuration, whose interrupt function ends all waits and scans once the run
-     * is stopped. */
-    const krc_config *config;
+     * is stopped.  It does not change once the output is open. */
+    krc_config *config;
     /* The application's own interrupt function. */
     struct krc_interrupt interrupt;
     const krc_replay_options *options;

@@ -110,6 +110,19 @@ def test_the_group_of_a_file_names_the_rows(file, brokers, tmp_path):
     assert written(tmp_path / "out") == 20
 
 
+@pytest.mark.parametrize("jobs", [1, 2])
+def test_an_output_keeps_its_isolation_level(jobs, file, brokers, tmp_path):
+    replay = "replay", "-qtt", "-F", file, "--to", tmp_path / "out", "--jobs", jobs
+    command(*replay, "--isolation-level", "read_uncommitted")
+    produce_some(brokers)
+    assert command(*replay).stderr == "" and written(tmp_path / "out") == 36
+    produce(brokers, 2, 8)  # its transaction stays open
+    krc.replay({}, "t", config_file=file, to=tmp_path / "out")
+    assert written(tmp_path / "out") == 38
+    said = command(*replay, "--isolation-level", "read_committed", status=1).stderr
+    assert 'was started with isolation.level "read_uncommitted"' in said
+
+
 def test_read_leaves_the_store_of_an_application_alone(file, tmp_path):
     add(file, f"offset.store.file={tmp_path / 'db'}\n")
     assert "name it with --store" in command("read", "-et", "t", "-F", file, status=2).stderr
