@@ -186,7 +186,8 @@ static int check(void *arg)
          p->missing_only || p->ignore_points))
         return cmd_usage("prune: --keep expires whole restore points: leave out -t, -p, "
                          "--missing-only and --ignore-points");
-    cmd_warn_of_time_unit(&p->before);
+    if (cmd_check_time_unit("--before", &p->before) != CMD_DONE)
+        return CMD_USAGE;
     if (!krc_location_has(p->archive, KRC_HAS_PATHS) &&
         krc_config_get(p->source.config, "offset.store.file") != NULL)
         return cmd_usage("prune: a bucket holds its own list of files: leave out --store");

@@ -34,11 +34,10 @@ struct arguments {
     struct replay_accounts accounts;
     bool with_groups;
     int64_t jobs;
-    int64_t period_ms;  /* of --rotate; 0: none */
-    bool commits;       /* to the group, too */
-    bool reported;      /* the error that krc_replay returns was reported */
-    bool commit_failed; /* the group has not taken the offsets of --commit */
-    bool gave_up;       /* no data for --timeout-ms */
+    int64_t period_ms; /* of --rotate; 0: none */
+    bool commits;      /* to the group, too */
+    bool reported;     /* the error that krc_replay returns was reported */
+    bool gave_up;      /* no data for --timeout-ms */
     int64_t last_data_ms;
 };
 
@@ -58,10 +57,9 @@ static void on_caught_up(void *arg, bool is_caught_up)
 
 static void on_event(void *arg, const struct krc_event *event)
 {
-    struct arguments *arguments = arg;
-    cmd_report_caught_up(&arguments->source.messages, event);
-    cmd_explain_waiting(&arguments->source, event);
-    arguments->commit_failed |= krc_event_kind(event) == KRC_KIND_COMMIT_FAILED;
+    const struct cmd_source *source = &((struct arguments *)arg)->source;
+    cmd_report_caught_up(&source->messages, event);
+    cmd_explain_waiting(source, event);
 }
 
 static void on_failure(void *arg, const krc_error *error)
@@ -136,7 +134,7 @@ static int run(struct arguments *arguments, krc_error *error)
     return rc < 0 ? rc : KRC_OK;
 }
 
-/* Fails if the job is not done, although nothing is lost.  A follower or a member commits again. */
+/* Fails if the end was not reached, although nothing is lost. */
 static int check_end(const struct arguments *arguments, krc_error *error)
 {
     if (arguments->gave_up)
@@ -146,10 +144,6 @@ static int check_end(const struct arguments *arguments, krc_error *error)
                          (long long)arguments->source.timeout_ms);
     if (cmd_stop_asked())
         return cmd_error(error, KRC_E_STATE, "interrupted: run the same command again to continue");
-    if (arguments->commit_failed && !arguments->options.follow && !arguments->options.join)
-        return cmd_error(error, KRC_E_STATE,
-                         "the records are written, but --commit has failed: remove the cause, and "
-                         "run the same command again");
     return KRC_OK;
 }
 

@@ -279,8 +279,8 @@ static int set_point(void *target, const struct cmd_flag *flag, const char *type
     struct cmd_offset_spec time = {0};
     char ms[24];
     bool is_time = cmd_parse_time(value, &time);
-    if (is_time)
-        cmd_warn_of_time_unit(&time);
+    if (is_time && cmd_check_time_unit(typed, &time) != CMD_DONE)
+        return CMD_USAGE;
     snprintf(ms, sizeof ms, "@%" PRId64, time.number);
     return add_backup(target, flag, typed, is_time ? ms : value);
 }
@@ -408,8 +408,6 @@ static int check(void *arguments)
         return cmd_usage("restore: --until hwm and --skip-corrupt need -d");
     if (r->has_segments && r->encoding == AS_BASE64)
         return cmd_usage("restore: --encoding needs --jsonl");
-    cmd_warn_of_time_unit(from);
-    cmd_warn_of_time_unit(until);
     return cmd_limit_timeout(r->source.config, r->source.timeout_ms);
 }
 

@@ -177,13 +177,6 @@ int cmd_check_time_unit(const char *typed, const struct cmd_offset_spec *time)
     return has_wrong_unit(time, mistake) ? cmd_usage("%s %s", typed, mistake) : CMD_DONE;
 }
 
-void cmd_warn_of_time_unit(const struct cmd_offset_spec *time)
-{
-    char mistake[MISTAKE_MAX];
-    if (has_wrong_unit(time, mistake))
-        cmd_say("warning: %s", mistake);
-}
-
 void cmd_explain_empty_range(const struct cmd_offset_spec *from,
                              const struct cmd_offset_spec *until)
 {

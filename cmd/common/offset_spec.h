@@ -40,10 +40,9 @@ bool cmd_parse_time(const char *text, struct cmd_offset_spec *time);
 
 /*
  * Refuses, with CMD_USAGE, a time that looks like YYYYMMDD, or like seconds, microseconds or
- * nanoseconds since 1970.  cmd_warn_of_time_unit only warns of it.
+ * nanoseconds since 1970.
  */
 int cmd_check_time_unit(const char *typed, const struct cmd_offset_spec *time);
-void cmd_warn_of_time_unit(const struct cmd_offset_spec *time);
 
 /* Prints a hint if the range is empty because it ends where it starts. */
 void cmd_explain_empty_range(const struct cmd_offset_spec *from,

@@ -67,7 +67,8 @@ static int choose(struct listing *l, const char *where)
         return cmd_usage("offsets at \"%s\": use earliest, latest, max-timestamp, earliest-local, "
                          "latest-tiered, @MS, @YYYY-MM-DD[Thh:mm:ss], @now or @-10m",
                          where);
-    cmd_warn_of_time_unit(&from);
+    if (cmd_check_time_unit("offsets at", &from) != CMD_DONE)
+        return CMD_USAGE;
     want_one(l, where, KRC_OFFSET_FOR_TIME);
     l->timestamp_ms = from.number;
     return CMD_DONE;

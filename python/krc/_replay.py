@@ -175,11 +175,9 @@ class Run:
         self.options = options
         self.results: list[ReplayResult] = []
         self.raised: BaseException | None = None
-        self.failed_commit: Event | None = None
-        self.on_event = on_event
         self.on("stop", lambda: self.raised is not None or bool(stop()))
         self.on("wants", lambda partition: partition.contents.topic.decode() in topics)
-        self.on("event", lambda event: self.take(logged_event(event.contents)))
+        self.on("event", lambda event: on_event(logged_event(event.contents)))
         self.on("progress", lambda progress: on_progress(Progress(*values_of(progress.contents))))
         self.on("result", lambda got: self.results.append(ReplayResult(*values_of(got.contents))))
         self.on("failure", lambda error: log.error("%s", exception_of(error.contents)))
@@ -193,15 +191,8 @@ class Run:
                 return False
         setattr(self.options, name, type(getattr(self.options, name))(guarded))
 
-    def take(self, event: Event) -> None:
-        if event.kind is Kind.COMMIT_FAILED and not (self.options.follow or self.options.join):
-            self.failed_commit = event
-        self.on_event(event)
-
     def run(self, config: Config) -> list[ReplayResult]:
         config.long_call(lib.krc_replay, config.pointer, self.options)
         if self.raised is not None:
             raise self.raised
-        if self.failed_commit is not None:
-            raise errors.StateError(f"the records are written, but {self.failed_commit.message}")
         return sorted(self.results, key=lambda result: (result.topic, result.partition))

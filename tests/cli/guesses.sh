@@ -322,8 +322,10 @@ said '-o 1000 is beyond the end of t-'
 never_said 'nothing is lost'
 run 3 read $logs -t t -o 1700000000000
 said 'for a time, use -o @MS'
-run 0 offsets at @1700000000000000 $logs
-said 'for microseconds'
+for command in "offsets at $logs" "prune $dir --before" "restore -d $dir --point"; do
+    run 2 $command @1700000000000000
+    said 'for microseconds'
+done
 for end in 6 @1700001200000; do
     replay="replay -b $address -t t --to $dir/until$end"
     for flags in "--until $end" "--until $end" -e; do

@@ -150,8 +150,6 @@ class Judge:
 
     def check_success(self, run, state):
         result = self.result_of(state)
-        if "no longer committed to group" in run.err:  # the store decides; the rerun catches up
-            result["group"] = self.plan.result["group"]
         if self.fault.action == "int" and "checked and pruned; a later run" in run.err:
             must_equal(unpruned(self.plan.result, self.plan.result),
                        unpruned(result, self.plan.result), "after status 0")

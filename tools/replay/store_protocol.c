@@ -1,7 +1,7 @@
 /*
  * The commit protocol in which the output's store decides whether a commit counts.  With
  * commit.to.group, the group gets the offsets afterwards, for other tools to see; a failure of that
- * is only reported.
+ * does not stop the writing.
  */
 #include "replay/starts.h"
 
@@ -37,10 +37,13 @@ static void note_group(struct krc_partition_writer *writer, const struct krc_com
     if (concerns_all && writer->health == NULL &&
         !krc_run_is_first(writer->run, KRC_ONCE_GROUP_REFUSES))
         return;
-    krc_run_note(writer->run, KRC_KIND_COMMIT_FAILED, &writer->place, 0, 0,
-                 "offsets of this run are no longer committed to group %s: %.300s%s",
-                 writer->run->config->group_id, error.message,
-                 writer->health != NULL ? "; krc tries again later" : "");
+    krc_error_in(&error, "offsets of this run are no longer committed to group %.200s",
+                 writer->run->config->group_id);
+    if (writer->health == NULL)
+        krc_run_fail(writer->run, rc, &error);
+    else
+        krc_run_note(writer->run, KRC_KIND_COMMIT_FAILED, &writer->place, 0, 0,
+                     "%.400s; krc tries again later", error.message);
 }
 
 const struct krc_commit_ops krc_store_protocol = {

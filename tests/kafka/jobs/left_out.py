@@ -145,9 +145,9 @@ def a_replay_cannot_commit(place):
     member.subscribe(["app-busy"])
     wait_until("the member", lambda: (member.poll(0.1), member.assignment())[1], PATIENCE)
     job = "replay {app} -q -t app-busy --commit"
-    expect_line(place.run(job + " -g app-busy --to {dir}/busy"), 0, "has active members")
+    expect_line(place.run(job + " -g app-busy --to {dir}/busy"), 1, "has active members")
     member.close()
-    expect_line(place.run(job + " -g other --to {dir}/other"), 0, "group other", "grant Read")
+    expect_line(place.run(job + " -g other --to {dir}/other"), 1, "group other", "grant Read")
 
 
 def a_reset_covers_a_part(place):

@@ -102,10 +102,10 @@ def test_a_replay_obeys_its_reset_policy(replay, tmp_path):
 def test_a_refused_commit_fails(replay, brokers, tmp_path):
     brokers.tell("deny-commits")
     for _ in range(2):
-        assert "--commit has failed" in replay("-gg", "--commit", status=1)
+        assert "no longer committed to group g" in replay("-gg", "--commit", status=1)
     assert len((tmp_path / "out/t-0.jsonl").read_text().split()) == 30
     properties = {"bootstrap.servers": brokers.address, "group.id": "g", "commit.to.group": True}
-    with pytest.raises(errors.Error, match="GROUP_AUTHORIZATION_FAILED"):
+    with pytest.raises(errors.RefusedError, match="GROUP_AUTHORIZATION_FAILED"):
         replay_in_python(properties, "t", to=tmp_path / "python")
 
 

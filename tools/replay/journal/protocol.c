@@ -69,10 +69,13 @@ static void note_group(struct krc_replay_job *job)
     if (rc >= 0 || rc == KRC_E_FENCED || rc == KRC_E_INTERRUPTED)
         return;
     run->group_unreachable = !run->options->join;
-    krc_run_note(run, KRC_KIND_COMMIT_FAILED, &(struct krc_topic_partition){"", .partition = -1}, 0,
-                 0,
-                 "the offsets of group %s could not be updated, and stay behind the bucket: %.300s",
-                 run->config->group_id, error.message);
+    krc_error_in(&error,
+                 "the offsets of group %.200s could not be updated, and stay behind the bucket",
+                 run->config->group_id);
+    if (run->options->follow || run->options->join)
+        krc_run_note_kind(run, KRC_KIND_COMMIT_FAILED, "", error.message);
+    else
+        krc_run_fail(run, rc, &error);
 }
 
 static bool has_group(const struct krc_replay_job *job)
