@@ -153,7 +153,8 @@ static void report_unfound(struct krc_partition_writer *writer, size_t count)
 {
     int64_t end = writer->tracker.offsets.position;
     bool is_cause = writer->tracker.source->has_judged_end && !krc_run_is_stopped(writer->run);
-    krc_run_note(writer->run, is_cause ? KRC_KIND_END_INCOMPLETE : KRC_KIND_NOT_AS_ASKED, &writer->place, end, end,
+    krc_run_note(writer->run, is_cause ? KRC_KIND_END_INCOMPLETE : KRC_KIND_NOT_AS_ASKED,
+                 &writer->place, end, end,
                  "the segments end inside %zu committed %s not found: readers see %s as open "
                  "until the replay continues",
                  count,
