@@ -144,7 +144,7 @@ struct krc_progress {
     const struct krc_transaction *transaction; /* set only when transactions are listed */
     const struct krc_restored *restored;       /* set only by a restore */
     const struct krc_comparison *comparison;   /* set only by a comparison */
-    /* How much a backup has read, or a comparison on both sides together; otherwise NULL. */
+    /* How much a backup has read, or a comparison on both sides together; see also "count-records". */
     const struct krc_replay_progress *read;
     /* may grow: later versions can add fields here */
 };
@@ -654,8 +654,7 @@ struct krc_migration {
     int64_t missing;    /* at least this many unread records are not in the copy */
     int64_t not_copied; /* unread records that come after the last copied record */
     int64_t extra;      /* records in the copy that the source does not deliver */
-    /* The group would skip unread records, unread records may be missing from the copy, or the copy
-     * is behind. */
+    /* Unread records may be missing from the copy, or the copy is behind the group. */
     bool is_incomplete;
     bool is_partial; /* there are more unread records than "unread-max" */
 
@@ -673,18 +672,15 @@ struct krc_migration {
      * offset, or -1 if unknown.  The target's group counts as ahead only if it is beyond this
      * offset. */
     int64_t next_offset;
-    /* At least this many records before `offset` exist only in the copy, so the group has not read
-     * them.  They come from a producer that moved to the target before the group did.  The value is
-     * -1 if krc cannot tell, and `evidence` then says why. */
+    /* -1 if krc cannot tell whether records before `offset` exist only in the copy, and otherwise 0.
+     * Such records come from a producer that moved to the target before the group did.  `offset` is
+     * before all that krc has found. */
     int64_t passed;
-    /* A target offset before the `passed` records, or the same as `offset` if there are no such
-     * records. */
-    int64_t safe_offset;
     /* At least this many of the copy's records from `offset` on are aborted in the source, or not
      * yet committed there.  A copier that uses read_uncommitted writes them as ordinary records. */
     int64_t aborted;
-    /* In a translation, a later target offset that avoids all `reprocessed` and `aborted` records,
-     * or -1 if krc knows none.  It is right if only the copier has written to the copy. */
+    /* If the source has no record left, a later target offset that avoids all `reprocessed` records;
+     * otherwise -1.  It is right if only the copier has written to the copy. */
     int64_t clean_offset;
     /* may grow: later versions can add fields here */
 };
@@ -706,7 +702,8 @@ struct krc_migration {
  *     to-group           the group's name in the target (default: the same name)
  *     map-topic          OLD=NEW: a topic's name in the target; repeatable
  *     topic-prefix       the prefix that the target adds to the names of all other topics
- *     force              rewind the target group even if it is ahead
+ *     force              rewind the target group even if it is ahead, and move a group even if the
+ *                        copy is incomplete for it (else KRC_CHANGE_SKIPPED)
  *     skip-active        skip a group that has members in either cluster (KRC_CHANGE_SKIPPED); this
  *                        always applies when several groups are migrated
  *     drop-metadata      commit the offsets without their metadata
@@ -715,14 +712,14 @@ struct krc_migration {
  *                        partitions that were committed and still have an offset in the target, and
  *                        searches the other partitions again
  *     same-offsets       copy the offsets unchanged, without comparing records; this needs no logs
- *     safe-offsets       commit `safe_offset`, so that the group also reads the records that only
- *                        the copy has
+ *     count-records      during a long comparison, also call the progress function without a
+ *                        `change`, but with the number of records in `read`
  *     no-json            leave `json` NULL in the rows, which saves most of their memory
  *     ignore-timestamps  do not compare timestamps; krc must then read both logs completely
  *     ignore-header      the name of a header that is not compared; repeatable
  *     ignore-headers     do not compare any headers
  *     window-ms          how far timestamps may go back within a log (default 120000)
- *     unread-max         how many unread records of a partition to compare (default 1000000)
+ *     unread-max         how many unread records of a partition to compare (default: all)
  *
  *   - KRC_E_NOT_FOUND: no row has an offset.
  *   - KRC_E_INVALID: two topics or groups would have the same name in the target, or a group in a
@@ -813,7 +810,7 @@ KRC_API void krc_translation_free(krc_translation *translation);
  * never changed.  `to` is created atomically, and may be NULL unless `from` is a directory.  An
  * offset that is not found does not fail the call, so check krc_translation_is_complete.
  *
- * These options work as in a migration: map-topic, topic-prefix, same-offsets, safe-offsets,
+ * These options work as in a migration: map-topic, topic-prefix, same-offsets, count-records,
  * no-json, ignore-timestamps, ignore-header, ignore-headers, window-ms, unread-max.  If topics are
  * selected, the offsets of other topics stay unchanged.  The progress count restarts when krc
  * translates the old batches of a Spark checkpoint.  With allow-beyond-end, an offset beyond the

@@ -170,15 +170,11 @@ const struct cmd_flag migrate_search_flags[] = {
      "expect different timestamps in the copies (detected for LogAppendTime). This reads the whole "
      "logs of both source and target",
      .set = cmd_set_true, AT(ignores_timestamps)},
-    {0, "unread-max", "N", "compare at most N unread records of each partition (default 1000000)",
+    {0, "unread-max", "N", "compare at most N unread records of each partition, instead of all",
      .set = cmd_set_number, AT(unread_max), .least = 1, .most = INT32_MAX},
     {0, "same-offsets", NULL,
      "copy the offsets as they are; the default if cluster and topic have the same ids",
      .set = cmd_set_true, AT(same_offsets)},
-    {0, "safe-offsets", NULL,
-     "choose offsets that skip no record which only the target has, for example from a producer "
-     "that switched clusters early; some records may be read again",
-     .set = cmd_set_true, AT(safe_offsets)},
     {0, "strict", NULL,
      "exit with 3, not 0, if krc cannot prove that no record is skipped or missing",
      .set = cmd_set_property, AT(from.source.config), .property = "strict"},
@@ -258,8 +254,7 @@ static int check_undo(const struct migrate *m)
         return cmd_usage(COMMAND
                          ": --undo appends to the report that it reads: leave out --report");
     if (has_source(m) || m->options != NULL || m->to_group != NULL || m->same_offsets ||
-        m->safe_offsets || m->ignores_timestamps || m->ignores_headers || m->window_ms >= 0 ||
-        m->unread_max >= 0)
+        m->ignores_timestamps || m->ignores_headers || m->window_ms >= 0 || m->unread_max >= 0)
         cmd_say("--undo takes all names and offsets from the report: the flags that describe the "
                 "source or control the search are ignored");
     if (m->drops_metadata)
@@ -349,9 +344,11 @@ static const struct cmd_note notes[] = {
                  "  same          the target has the same offsets as the source\n"},
     {"Reprocessed", "The maximum number of records that the group will read a second time, with "
                     "either isolation level. A dash means that it is unknown.\n"},
-    {"Exit status", "0 all offsets were found, 1 failed, 2 wrong usage, 3 some were not found or "
-                    "not moved, unread records are or may be missing in the target, an offset "
-                    "skips records that only the copy has, or a copy is behind the group.\n"},
+    {"Exit status",
+     "0 all offsets were found, 1 failed, 2 wrong usage, 3 some were not found or "
+     "not moved, unread records are or may be missing in the target, a copy is "
+     "behind the group, or the group would get aborted records, skip records after a "
+     "rehearsal, or read a whole copy again.\n"},
     {0},
 };
 

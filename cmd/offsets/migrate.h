@@ -5,6 +5,7 @@
 #define KRC_CMD_MIGRATE_H
 
 #include "base/side.h"
+#include "cmd/common/progress.h"
 #include "cmd/offsets/offsets.h"
 
 /* The source or the target of a migration: where its committed offsets and its logs are. */
@@ -32,8 +33,10 @@ struct migrate {
     krc_options *options;
     bool renames_topics;
     const char *report;
+    bool prints_at_once; /* several groups are searched by partition, and printed by group */
+    struct cmd_progress progress;
     int64_t window_ms, unread_max; /* -1: not given */
-    bool same_offsets, safe_offsets, ignores_timestamps, ignores_headers;
+    bool same_offsets, ignores_timestamps, ignores_headers;
     bool json, execute, force, dry_run, drops_metadata;
 };
 

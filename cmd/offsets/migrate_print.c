@@ -102,10 +102,10 @@ static int print_for_terminal(const struct migrate *m, const krc_plan *plan,
 {
     const struct krc_change *c;
     size_t explained = 0;
-    for (int pass = 0; pass < 2; pass++)
+    for (int pass = 0; pass < 3; pass++)
         for (size_t i = 0; (c = krc_plan_at(plan, i)) != NULL; i++) {
             bool stays = c->status == KRC_CHANGE_AHEAD || obstacle_of(plan, c) != NULL;
-            if ((stays || needs_attention(c->migration)) == (pass == 1))
+            if (pass == (needs_attention(c->migration) ? 2 : stays))
                 add_migration_row(m, c->migration,
                                   stays ? "left alone" : krc_verdict_name(c->migration->verdict),
                                   table);

@@ -177,16 +177,20 @@ static int select_offsets(const struct migrate *m, struct offsets_rows *rows, kr
     return rc;
 }
 
-/* Several groups are searched by partition, and printed by group. */
-static bool prints_at_once(const struct migrate *m)
+static void show_search(void *arg, const struct krc_progress *progress)
 {
-    return m->json && !m->execute && migrate_only_group(m) != NULL;
-}
-
-static void print_line(void *arg, const struct krc_progress *progress)
-{
-    (void)arg;
-    puts(progress->change->migration->json);
+    struct migrate *m = arg;
+    char what[80];
+    if (progress->change == NULL) {
+        snprintf(what, sizeof what, "offsets found, %" PRId64 " unread records compared",
+                 progress->read->records);
+        cmd_progress_count(&m->progress, progress->done, progress->total, what);
+        return;
+    }
+    if (m->prints_at_once || progress->done == progress->total)
+        cmd_wipe_progress();
+    if (m->prints_at_once)
+        puts(progress->change->migration->json);
 }
 
 int migrate_set_search_options(struct migrate *m, krc_error *error)
@@ -194,32 +198,35 @@ int migrate_set_search_options(struct migrate *m, krc_error *error)
     char window_ms[24], unread_max[24];
     snprintf(window_ms, sizeof window_ms, "%" PRId64, m->window_ms);
     snprintf(unread_max, sizeof unread_max, "%" PRId64, m->unread_max);
-    return cmd_set_options(
+    cmd_progress_begin(&m->progress, true);
+    int rc = cmd_set_options(
         &m->options,
         CMD_OPTIONS({"same-offsets", CMD_IF(m->same_offsets), NULL},
-                    {"safe-offsets", CMD_IF(m->safe_offsets), "--safe-offsets"},
+                    {"count-records", "true", NULL},
                     {"window-ms", m->window_ms < 0 ? NULL : window_ms, NULL},
                     {"unread-max", m->unread_max < 0 ? NULL : unread_max, "--unread-max"},
                     {"ignore-timestamps", CMD_IF(m->ignores_timestamps), "--ignore-timestamps"},
                     {"ignore-headers", CMD_IF(m->ignores_headers), "--ignore-headers"},
                     {"ignore-header", NULL, "--ignore-header"}, {"map-topic", NULL, "--map-topic"}),
         error);
+    if (rc == KRC_OK)
+        krc_options_set_progress(m->options, show_search, m);
+    return rc;
 }
 
 static int set_options(struct migrate *m, krc_error *error)
 {
+    m->prints_at_once = m->json && !m->execute && migrate_only_group(m) != NULL;
     int rc = migrate_set_search_options(m, error);
     if (rc == KRC_OK)
         rc = cmd_set_options(
             &m->options,
             CMD_OPTIONS({"to-group", m->to_group, "--to-group"}, {"report", m->report, NULL},
-                        {"no-json", CMD_IF(!prints_at_once(m)), NULL},
+                        {"no-json", CMD_IF(!m->prints_at_once), NULL},
                         {"skip-active", CMD_IF(migrate_only_group(m) == NULL), NULL},
                         {"drop-metadata", CMD_IF(m->drops_metadata), "--drop-metadata"},
                         {"force", CMD_IF(m->force), "--force"}),
             error);
-    if (rc == KRC_OK && prints_at_once(m))
-        krc_options_set_progress(m->options, print_line, NULL);
     return rc;
 }
 
@@ -247,7 +254,7 @@ static int carry_out(const struct migrate *m, krc_plan *plan, krc_error *error)
         return rc;
     rc = m->execute ? krc_admin_apply(m->to.admin, plan, NULL, error) : check_target(plan, error);
     offsets_report_left_out(krc_plan_old_offsets(plan));
-    if (m->json && !prints_at_once(m))
+    if (m->json && !m->prints_at_once)
         krc_plan_print_json(plan, stdout);
     krc_findings_add_plan(cmd_findings_of_table(), plan);
     migrate_summarize(m, plan);

@@ -45,10 +45,8 @@ static void print_json(const struct krc_translated *row)
     else
         krc_line_text(&line, "incomplete", NULL);
     krc_line_text(&line, "evidence", m->evidence);
-    if (m->passed != 0) {
+    if (m->passed != 0)
         krc_line_count(&line, "passed", m->passed);
-        krc_line_count(&line, "safeOffset", m->safe_offset);
-    }
     if (m->aborted > 0)
         krc_line_count(&line, "aborted", m->aborted);
     if (m->clean_offset >= 0)
@@ -256,8 +254,7 @@ static const struct cmd_note notes[] = {
     {"Exit status",
      "0 all offsets were found, 1 failed, 2 wrong usage, 3 some were not found, and "
      "nothing was written; or the output was written, but a copy is behind or may be missing "
-     "unread records, or an offset skips records that only the copy has. With --strict, the "
-     "status is also 3 if the consumer may reprocess records, or would get aborted ones.\n"},
+     "unread records, or the consumer may reprocess records, or would get aborted ones.\n"},
     {0},
 };
 

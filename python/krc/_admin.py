@@ -218,7 +218,7 @@ class Admin(Handle):
                        ignore_timestamps: bool = False, ignore_header: str | Iterable[str] = (),
                        ignore_headers: bool = False, window_ms: int | None = None,
                        unread_max: int | None = None, skip_active: bool = False,
-                       safe_offsets: bool = False, drop_metadata: bool = False,
+                       drop_metadata: bool = False,
                        on_progress: OnProgress | None = None) -> "Plan":
         """Plans to move groups to the copies of their topics in `target`, where records may have
         other offsets.  `offsets` is a group's name, or offsets here: fetch_offsets() has those of
@@ -235,7 +235,6 @@ class Admin(Handle):
             report              a file that gets a JSON line for each partition; a run with an
                                 existing report leaves alone what that one has committed
             same_offsets        keep the offsets, and compare nothing
-            safe_offsets        continue before the records that only the copy has
             ignore_timestamps   the copy has other timestamps; this reads both logs whole
             ignore_header       names of headers that are not compared
             ignore_headers      compare no headers
@@ -249,7 +248,7 @@ class Admin(Handle):
             topic_prefix=topic_prefix, force=force, report=path_of(report),
             same_offsets=same_offsets, ignore_timestamps=ignore_timestamps,
             ignore_header=names_of(ignore_header), skip_active=skip_active,
-            safe_offsets=safe_offsets, drop_metadata=drop_metadata,
+            drop_metadata=drop_metadata,
             ignore_headers=ignore_headers, window_ms=window_ms, unread_max=unread_max)
         own = offsets._own_list() if isinstance(offsets, Offsets) else None
         rows, plan = own or self._list_of(offsets), Object(lib.krc_plan_free)
@@ -286,7 +285,7 @@ class Admin(Handle):
                           topic_prefix: str | None = None, same_offsets: bool = False,
                           ignore_timestamps: bool = False, ignore_header: str | Iterable[str] = (),
                           ignore_headers: bool = False, window_ms: int | None = None,
-                          unread_max: int | None = None, safe_offsets: bool = False,
+                          unread_max: int | None = None,
                           allow_beyond_end: bool = False,
                           on_progress: OnProgress | None = None) -> Translation:
         """Writes a file, a checkpoint directory of Spark, or a `text` again, with the offsets and
@@ -302,7 +301,7 @@ class Admin(Handle):
             map_topic=topic_pairs(map_topic), topic_prefix=topic_prefix, same_offsets=same_offsets,
             ignore_timestamps=ignore_timestamps, ignore_header=names_of(ignore_header),
             ignore_headers=ignore_headers, window_ms=window_ms, unread_max=unread_max,
-            safe_offsets=safe_offsets, allow_beyond_end=allow_beyond_end)
+            allow_beyond_end=allow_beyond_end)
         options.select(topics)
         data = text.encode(errors="surrogateescape") if isinstance(text, str) else text
         function = lib.krc_admin_translate_file if data is None else lib.krc_admin_translate_text

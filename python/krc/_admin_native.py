@@ -64,7 +64,7 @@ class Migration(Structure):
         ("json", c_char_p),
         ("error_code", c_int),
         ("group", c_char_p),
-        *fields(c_int64, "next_offset passed safe_offset aborted clean_offset"),
+        *fields(c_int64, "next_offset passed aborted clean_offset"),
     ]
 
 

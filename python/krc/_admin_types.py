@@ -127,9 +127,8 @@ class Migration:
     group: str  # in the source
     next_offset: int | None = None  # of the copy's first record from `offset` on, or its end
     passed: int | None = 0  # unread records before `offset` that only the copy has; None: unknown
-    safe_offset: int | None = None  # before those records; without any, the same as `offset`
     aborted: int = 0  # records from `offset` on that the source has aborted, or not yet committed
-    clean_offset: int | None = None  # in a translation: after the reprocessed and aborted records
+    clean_offset: int | None = None  # the copy's end, if the source has no record left
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -34,7 +34,7 @@ def twice(tmp_path_factory):
 
 def doubts(done):
     lines = map(json.loads, done.stderr.splitlines())
-    return [line["message"] for line in lines if line.get("finding") == "offset-unproven"]
+    return [line["message"] for line in lines if line.get("finding") == "offset-unsafe"]
 
 
 def translate(s, text, *more, sides=(), status=0):
@@ -45,9 +45,8 @@ def translate(s, text, *more, sides=(), status=0):
 
 
 def test_a_translation_names_the_other_answer(twice):
-    result, (doubt,) = translate(twice, "t,0,20")
+    result, (doubt,) = translate(twice, "t,0,20", status=3)
     assert result == "t,0,17" and "turns it into 20" in doubt and "archive.history=2" in doubt
-    assert translate(twice, "t,0,20", "--strict", status=3) == (result, [doubt])
     assert translate(twice, "t,0,20", "-Xarchive.history=2") == ("t,0,20", [])
     assert translate(twice, "t,0,20", "-Xarchive.history=1") == ("t,0,17", [])
 
@@ -59,28 +58,31 @@ def test_no_other_history_has_another_answer(twice):
 
 def test_a_topic_id_identifies_the_history(twice):
     assert translate(twice, (twice.folder / "old").read_text())[1] == []
-    _, (doubt,) = translate(twice, (twice.folder / "new").read_text(), status=3)
-    assert "archive.history=2" in doubt
+    _, said = translate(twice, (twice.folder / "new").read_text(), status=3)
+    assert sum("archive.history=2" in doubt for doubt in said) == 1
 
 
 def test_the_backup_as_the_target(twice, tmp_path):
     sides = "-b", twice.target.address, "--to-log-dir", twice.archive
-    result, (doubt,) = translate(twice, "t,0,20", sides=sides)
+    result, (doubt,) = translate(twice, "t,0,20", sides=sides, status=3)
     assert result == "t,0,24" and "archive.history=2 in the target" in doubt
     (tmp_path / "p").write_text("archive.history=2\n")
     sides += "--to-command-config", tmp_path / "p"
     assert translate(twice, "t,0,20", sides=sides) == ("t,0,20", [])
 
 
-def test_a_committed_migration_is_corrected(twice, tmp_path):
-    def migrate(*more):
+def test_a_migration_commits_only_if_the_history_is_chosen(twice, tmp_path):
+    def migrate(*more, status=3):
         source = "-gg", "--store", twice.folder / "db", "-d", twice.archive
         target = "--to-bootstrap-server", twice.target.address, "--to-store", tmp_path / "to"
-        done = krc("offsets", "migrate", *source, *target, "-J", "--execute", *more, status=0)
-        return json.loads(done.stdout)["toOffset"], "archive.history=2" in done.stderr
+        done = krc("offsets", "migrate", *source, *target, "-J", "--execute", *more, status=status)
+        assert ("archive.history=2" in done.stderr) == (status == 3)
+        return [json.loads(done.stdout)[name] for name in ("toOffset", "committed")]
 
-    assert migrate("--report", tmp_path / "1") == migrate("--report", tmp_path / "1") == (17, True)
-    assert migrate("--report", tmp_path / "2", "-Xarchive.history=2") == (20, False)
+    first = "--report", tmp_path / "1"
+    assert migrate(*first) == [17, False]
+    assert migrate(*first, "--force") == migrate(*first) == [17, True]
+    assert migrate("--report", tmp_path / "2", "-Xarchive.history=2", status=0) == [20, True]
 
 
 @pytest.mark.parametrize(

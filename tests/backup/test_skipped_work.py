@@ -13,6 +13,7 @@ from scene import Scene, krc
 PLACE = "t", 0
 BIT_SET = "bAB0/u///u///u///u///u8PAA=="  # of 116 offsets
 WARNING = "Parallel Consumer's map of finished offsets"
+DROPPED = "without Parallel Consumer's map"
 
 
 def encoded(magic, body):
@@ -88,8 +89,8 @@ def test_the_group_has_read_on(m):
     line = rehearse(m, 3)
     for offset in 4, 29:
         m.copy.commit(PLACE, offset)
-        assert f"is at offset {offset} of t-0" in m.migrate(*line)
-    assert "--force and a new report" in m.migrate(*line, "--strict", status=3)
+        assert f"is at offset {offset} of t-0" in m.migrate(*line, status=3)
+    assert "--force and a new report" in m.migrate(*line, status=3)
     assert m.committed() == (29, "")
     assert m.migrate("--report", m.folder / "new", "--execute", "--force") == ""
     assert m.committed() == (3, "")
@@ -104,7 +105,7 @@ def test_the_group_has_passed_only_a_marker(m):
 def test_only_the_map_has_moved_on(m):
     line = rehearse(m, 3, maps_of(5)[0])
     m.target.tell("commit", *PLACE, 3, maps_of(20)[0])
-    assert "later records marked as finished" in m.migrate(*line)
+    assert "later records marked as finished" in m.migrate(*line, status=3)
     assert m.migrate("--report", m.folder / "new", "--execute", "--force") == ""
     assert m.committed() == (3, maps_of(5)[0])
 
@@ -114,10 +115,10 @@ def test_an_offset_that_only_the_target_has(m):
     for cluster in m.cluster, m.copy:
         cluster.produce(("t", 1), "ab")
     m.copy.commit(("t", 1), 2)
-    assert "krc offsets delete -t t:1" in m.migrate(*line)
+    assert "krc offsets delete -t t:1" in m.migrate(*line, status=3)
     store = m.folder / "db"
     krc("offsets", "import", "--store", store, "-", input="g,t,1,2", status=0)
-    assert "krc offsets delete -t t:1" in m.migrate("--to-store", store, "--execute")
+    assert "krc offsets delete -t t:1" in m.migrate("--to-store", store, "--execute", status=3)
     krc("offsets", "delete", "-t", "t:1", "-gg", "--store", store, "--execute", status=0)
     assert m.migrate("--to-store", store, "--execute") == ""
     m.cluster.commit(("t", 1), 2)
@@ -140,7 +141,7 @@ def test_a_map_gets_a_warning_just_if_it_would_mean_other_records(m, seed):
         last = first + chance.randrange(1, 10)
         metadata = maps_of(here[last] - here[first] + 1)[seed % 8]
         m.source.tell("commit", *PLACE, here[first], metadata)
-        assert (WARNING in m.migrate()) == shifts(there, first, last)
+        assert (DROPPED in m.migrate()) == shifts(there, first, last)
     m.back_up()
     assert m.restore(status=0).stderr.count(WARNING) == shifts(range(30), first, last)
 
@@ -151,7 +152,7 @@ def test_a_copy_that_is_behind(m):
     m.copy.truncate(PLACE, 10)
     for span, warns in (17, False), (19, True):
         m.source.tell("commit", *PLACE, 3, maps_of(span)[0])
-        assert (WARNING in m.migrate()) == warns
+        assert (DROPPED in m.migrate()) == warns
 
 
 def test_other_metadata_gets_no_warning(m):
@@ -166,15 +167,17 @@ def test_other_metadata_gets_no_warning(m):
         assert m.committed() == (6, metadata)
 
 
-def test_a_migration_drops_metadata_also_after_its_commit(m):
+def test_a_migration_drops_a_map_that_does_not_fit(m):
     m.fill(m.cluster, range(6))
     m.fill(m.copy)
     m.source.tell("commit", *PLACE, 7, BIT_SET)
     m.target.tell("commit", *PLACE, 1, "before")
     line = "--report", m.folder / "report", "--execute"
-    for words in [], ["--dry-run"], line, line:
-        assert "run again with --drop-metadata" in m.migrate(*words)
-    assert m.committed() == (6, BIT_SET)
+    assert DROPPED in m.migrate(*line)
+    assert m.committed() == (6, "")
+    assert m.migrate(*line) == ""
+    m.target.tell("commit", *PLACE, 6, BIT_SET)  # as releases before 1.0 did
+    assert "run again with --drop-metadata" in m.migrate(*line, status=3)
     assert m.migrate(*line, "--drop-metadata") == m.migrate(*line) == ""
     assert m.committed() == (6, "")
     m.migrate("--undo", *line[1:])
@@ -210,5 +213,5 @@ def test_a_translated_export(m):
     m.fill(m.copy)
     m.source.tell("commit", *PLACE, 7, BIT_SET)
     (m.folder / "old").write_text(m.export(m.source).replace("==", "==\\u0000"))
-    done = krc("offsets", "translate", "--from-file", m.folder / "old", *m.sides(), "-q", status=0)
+    done = krc("offsets", "translate", "--from-file", m.folder / "old", *m.sides(), "-q", status=3)
     assert WARNING in done.stderr

@@ -211,23 +211,25 @@ expect 2 '' "krc: --map-topic \"txns=y\": the topic is mapped already$more" --ma
 expect 2 '' "krc: --topic-prefix \"a/\": not a valid prefix of topic names; use one such as us-west.$more" \
     --topic-prefix a/
 
-# ---- a copy that lacks unread records: the offset is committed, and each run says what is missing
+# ---- a copy that lacks unread records: only --force commits the offset, and each run says what is missing
 "$KRC" replay -q -d "$LOGS" -t txns:0 -o 72 --to "$dir/late" --format segment || exit 1
 late="offsets migrate -d $LOGS -g billing -t txns:0 --to-log-dir $dir/late --to-store $dir/late.db"
 first=$("$KRC" read -q -d "$dir/late" -t txns:0 -c 1 -f '%o')
 missing=$("$KRC" read -q -d "$LOGS" -t txns:0 -o 57 --until "$first" -f '%o\n' | wc -l)
+run 3 $late --report "$dir/late.report" --execute -J
+same 'left alone' false "$(jq .committed "$dir/out")"
 for again in first second; do
-    run 3 $late --report "$dir/late.report" --execute -J
+    run 3 $late --report "$dir/late.report" --execute --force -J
     jq -c 'del(.evidence)' "$dir/out" >"$dir/$again"
     same "the $again run" "by timestamp $missing true true" \
         "$(jq -r '"\(.verdict) \(.missing) \(.incomplete) \(.committed)"' "$dir/out")"
-    same 'the total' "krc: the copy is incomplete in 1 of 1 partitions: the group will miss \
-$missing of its unread records" "$(grep 'will miss' "$dir/err")"
+    same 'the total' "krc: the copy is incomplete in 1 of 1 partitions: it is missing \
+$missing of the group's unread records" "$(grep 'it is missing' "$dir/err")"
 done
 same 'a committed line keeps its counts' "$(cat "$dir/first")" "$(cat "$dir/second")"
 "$KRC" replay -q -d "$LOGS" -t txns:0 --until 30 --to "$dir/behind" --format segment || exit 1
 behind="offsets migrate -d $LOGS -g billing -t txns:0 --to-log-dir $dir/behind --to-store $dir/behind.db"
-run 3 $behind --report "$dir/behind.report" --execute
+run 3 $behind --report "$dir/behind.report" --execute --force
 same 'a copy that is behind' 2 "$(grep -c -e 'is behind the group' -e 'keep the copier' "$dir/err")"
 run 3 $behind --report "$dir/behind.report" --execute
 same 'how to go on' "krc: the copy lacked records when an earlier run committed 1 of 1 partitions: \

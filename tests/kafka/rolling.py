@@ -68,17 +68,16 @@ class Rolling:
         return run("offsets", "translate", "--from-file", out.name, "-b", self.brokers[0].bootstrap,
                    "--to-bootstrap-server", self.brokers[1].bootstrap, *flags)
 
-    def check_group(self, group, offsets, logs, *flags):
-        """Returns how many records the group never gets, and how many it gets again."""
+    def check_group(self, group, offsets, logs):
+        """Returns whether records that only the copy has have moved the offset back."""
         here, there = logs
-        name = " ".join([group, *flags])
-        done = migrate(self.brokers, group, "--topic-prefix", "old.", *flags)
+        done = migrate(self.brokers, group, "--topic-prefix", "old.")
         found = {partition: row for (_, partition), row in rows(done).items()}
-        translated = self.translate(offsets, "--topic-prefix", "old.", *flags)
+        translated = self.translate(offsets, "--topic-prefix", "old.")
         wanted = done.status, {COPY: {str(p): row["toOffset"] for p, row in found.items()}}
         got = translated.status, json.loads(translated.out or "null")
-        check(f"{name}, translated alike", None if got == wanted else f"{got}, not {wanted}")
-        check(f"{name}, idle", None if found[IDLE]["toOffset"] == there.ends[IDLE]
+        check(f"{group}, translated alike", None if got == wanted else f"{got}, not {wanted}")
+        check(f"{group}, idle", None if found[IDLE]["toOffset"] == there.ends[IDLE]
               and not found[IDLE]["incomplete"] else repr(found[IDLE]))
 
         row = found[BUSY]
@@ -86,12 +85,12 @@ class Rolling:
         own = set(there.count("read_committed", BUSY)) - set(here.count("read_uncommitted", BUSY))
         unread = here.count("read_committed", BUSY, offsets[BUSY])
         never = len((own | unread.keys()) - gets.keys())
-        is_told = (row.get("passed", 0), done.status) == (never, 3 * (never > 0))
-        check(f"{name}, passed", None if is_told else f"{never} are never read: {row}")
+        is_right = (never, done.status) == (0, 0)
+        check(f"{group}, passed", None if is_right else f"{never} are never read: {row}")
         had = here.count("read_committed", BUSY)
         again = sum(count - unread[record] for record, count in gets.items() if record in had)
-        check(f"{name}, repeats", None if again <= row["again"] else f"{again} are repeated: {row}")
-        return never, again
+        check(f"{group}, repeats", None if again <= row["again"] else f"{again} are repeated: {row}")
+        return "this offset is earlier" in row["evidence"]
 
     def run(self):
         self.move_producers()
@@ -102,13 +101,8 @@ class Rolling:
             offsets = {BUSY: ends[BUSY] * (number + 1) // GROUPS, IDLE: ends[IDLE]}
             for partition, offset in offsets.items():
                 self.helpers[0]("commit", group, TOPIC, partition, offset)
-            never, _ = self.check_group(group, offsets, logs)
-            left, again = self.check_group(group, offsets, logs, "--safe-offsets")
-            print(f"check-brokers: rolling, {self.level}: offset {offsets[BUSY]} passes {never} "
-                  f"records; its safe offset passes {left}, and repeats {again}", flush=True)
-            check(f"{group}, nothing is unread", f"{left} are" if left else None)
-            passing += never > 0
-        check("some groups pass records", None if 0 < passing < GROUPS else f"{passing} would")
+            passing += self.check_group(group, offsets, logs)
+        check("some groups move back", None if 0 < passing < GROUPS else f"{passing} do")
 
 
 def check_level(level, chance):

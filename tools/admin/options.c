@@ -109,7 +109,7 @@ static const struct row {
     ROW(ONLY_GROUP, "only-group", REPEATABLE),
     ROW(REPORT, "report", TEXT),
     ROW(SAME_OFFSETS, "same-offsets", SWITCH),
-    ROW(SAFE_OFFSETS, "safe-offsets", SWITCH),
+    ROW(COUNT_RECORDS, "count-records", SWITCH),
     ROW(ALLOW_BEYOND_END, "allow-beyond-end", SWITCH),
     ROW(NO_JSON, "no-json", SWITCH),
     ROW(IGNORE_TIMESTAMPS, "ignore-timestamps", SWITCH),

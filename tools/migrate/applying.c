@@ -1,6 +1,6 @@
 /*
- * Applies the plan of a migration: leaves alone the groups that are active or further on in the
- * target, and records each commit in the report.
+ * Applies the plan of a migration: leaves alone the groups that are active, further on in the target,
+ * or would miss records there, and records each commit in the report.
  */
 #include "migrate/applying.h"
 
@@ -13,11 +13,39 @@
 #include "migrate/match/settings.h"
 
 const char krc_active_in_source[] = "it has active members in the source";
+const char krc_incomplete_copy[] = "it could miss unread records in the target";
+
+static bool is_undecided(const struct krc_change *c)
+{
+    return c->status == KRC_CHANGE_PLANNED || c->status == KRC_CHANGE_AHEAD ||
+           c->status == KRC_CHANGE_SKIPPED;
+}
+
+/* A group stays as a whole, because its consumers must not start with only some of their offsets. */
+static int hold_back_incomplete(krc_plan *plan, krc_error *error)
+{
+    krc_committed_list *groups = krc_committed_list_new();
+    int rc = groups == NULL ? krc_fail_nomem(error, sizeof *groups) : KRC_OK;
+    for (size_t i = 0; rc >= 0 && i < plan->count; i++) {
+        const struct krc_change *c = &plan->list[i].change;
+        const struct krc_committed row = krc_committed_of(c->group, "any", 0, 0);
+        if (is_undecided(c) && (c->migration->is_incomplete || c->warning == krc_incomplete_copy))
+            rc = krc_committed_add(groups, &row, error);
+    }
+    for (size_t i = 0; rc >= 0 && krc_committed_count(groups) > 0 && i < plan->count; i++) {
+        struct krc_change *c = &plan->list[i].change;
+        if (is_undecided(c) && c->warning == NULL &&
+            krc_committed_find(groups, c->group, "any", 0) != NULL)
+            c->warning = krc_incomplete_copy;
+    }
+    krc_committed_list_free(groups);
+    return rc < 0 ? rc : KRC_OK;
+}
 
 static void decide(const krc_plan *plan, struct krc_change *c)
 {
     const struct krc_migration_state *m = plan->state;
-    if (m->skips_active && c->warning != krc_active_in_source)
+    if (m->skips_active && c->warning != krc_active_in_source && c->warning != krc_incomplete_copy)
         c->warning = krc_plan_obstacle(plan, c->group);
     if (c->warning != NULL)
         c->status = KRC_CHANGE_SKIPPED;
@@ -48,13 +76,13 @@ int krc_migration_note_context(krc_plan *plan, size_t i, struct krc_uuid source_
 int krc_migration_read_target(krc_admin *target, krc_plan *plan, krc_error *error)
 {
     const struct krc_migration_state *m = plan->state;
-    if (m->stays_in_store)
-        return KRC_OK;
-    KRC_TRY(krc_in_side(KRC_TARGET, krc_plan_read_groups(target, plan, error), error));
+    if (!m->forces)
+        KRC_TRY(hold_back_incomplete(plan, error));
+    if (!m->stays_in_store)
+        KRC_TRY(krc_in_side(KRC_TARGET, krc_plan_read_groups(target, plan, error), error));
     for (size_t i = 0; i < plan->count; i++) {
         struct krc_change *c = &plan->list[i].change;
-        if (c->status == KRC_CHANGE_PLANNED || c->status == KRC_CHANGE_AHEAD ||
-            c->status == KRC_CHANGE_SKIPPED)
+        if (is_undecided(c) && (!m->stays_in_store || c->warning == krc_incomplete_copy))
             decide(plan, c);
     }
     return KRC_OK;
@@ -113,7 +141,7 @@ static void advise_log_end(const struct krc_suggested *s, const struct krc_targe
 {
     char command[KRC_COMMAND_SIZE];
     if (s->group != NULL)
-        krc_tell(findings, KRC_FOUND_WARNING, KRC_NOWHERE,
+        krc_tell(findings, KRC_FOUND_OFFSET_UNSAFE, KRC_IN_GROUP(s->group),
                  "group %s has read everything, but would read the whole copy in %s:%s again, "
                  "because the source has no record left to search for; if only the copier has "
                  "written to the target, run this after the move: %s",

@@ -32,7 +32,8 @@ struct planning {
     const char *only_group;          /* NULL: there are several */
     struct krc_report_entry **order; /* of the search: by topic, partition and offset */
     size_t done;                     /* those that have their results, and are reported */
-    bool has_uncommitted;            /* that handle of the source knows all topics */
+    struct krc_replay_progress read;
+    bool has_uncommitted; /* that handle of the source knows all topics */
     krc_error *error;
 };
 
@@ -201,6 +202,16 @@ static int take_result(void *arg, const struct krc_migration *found, krc_error *
                : krc_check_interrupt(&p->source->config->interrupt, "migrating", error);
 }
 
+static int count_compared(void *arg, int64_t records, krc_error *error)
+{
+    struct planning *p = arg;
+    p->read.records += records;
+    if (krc_option_number(p->options, KRC_OPTION_COUNT_RECORDS))
+        krc_options_report(p->options,
+                           &(struct krc_progress){p->done, p->plan->count, .read = &p->read});
+    return krc_check_interrupt(&p->source->config->interrupt, "migrating", error);
+}
+
 static void warn_beyond_end(void *arg, const struct krc_migration *found, int64_t end)
 {
     const struct planning *p = arg;
@@ -228,19 +239,16 @@ static struct krc_migrate_options search_options(struct planning *p)
         .ignores_headers = krc_option_number(o, KRC_OPTION_IGNORE_HEADERS),
         .window_ms = krc_option_number(o, KRC_OPTION_WINDOW_MS),
         .unread_max = p->is_history ? 1 : krc_option_number(o, KRC_OPTION_UNREAD_MAX),
-        .foreign = krc_option_number(o, KRC_OPTION_SAFE_OFFSETS) ? KRC_FOREIGN_READ
-                   : p->is_history                               ? KRC_FOREIGN_UNCHECKED
-                                                                 : KRC_FOREIGN_PASSED,
+        .is_for_consumer = !p->is_history,
         .allows_beyond_end = krc_option_number(o, KRC_OPTION_ALLOW_BEYOND_END),
-        .finds_clean_offsets = p->m->is_of_file && !p->is_history,
         .texts = &p->plan->arena,
         .labels = {.map_topic = krc_option_label(o, KRC_OPTION_MAP_TOPIC),
                    .unread_max = krc_option_label(o, KRC_OPTION_UNREAD_MAX),
                    .ignore_timestamps = krc_option_label(o, KRC_OPTION_IGNORE_TIMESTAMPS),
                    .ignore_header = krc_option_label(o, KRC_OPTION_IGNORE_HEADER),
-                   .ignore_headers = krc_option_label(o, KRC_OPTION_IGNORE_HEADERS),
-                   .safe_offsets = krc_option_label(o, KRC_OPTION_SAFE_OFFSETS)},
+                   .ignore_headers = krc_option_label(o, KRC_OPTION_IGNORE_HEADERS)},
         .done = take_result,
+        .compared = count_compared,
         .beyond_end = p->is_history ? NULL : warn_beyond_end,
         .open_uncommitted = open_uncommitted,
         .arg = p};
@@ -415,7 +423,6 @@ static int open_report(const struct planning *p)
     report->from = krc_admin_has_logs(p->source) ? name_of_logs(p->source) : p->source->store;
     report->to = p->target->store != NULL ? p->target->store : name_of_logs(p->target);
     report->keeps_lines = !krc_option_number(p->options, KRC_OPTION_NO_JSON);
-    report->takes_safe = krc_option_number(p->options, KRC_OPTION_SAFE_OFFSETS);
     report->drops_metadata = krc_option_number(p->options, KRC_OPTION_DROP_METADATA);
     report->path = krc_option_text(p->options, KRC_OPTION_REPORT);
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)

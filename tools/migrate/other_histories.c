@@ -17,7 +17,7 @@
 struct second_search {
     krc *from, *to;
     struct krc_migrate_options options;
-    const krc_plan *plan;
+    krc_plan *plan;
     struct krc_report_entry *const *order;
     bool is_of_target; /* the side whose history is replaced */
     int32_t history;
@@ -67,18 +67,22 @@ static int open_history(const struct second_search *s, krc **logs)
 }
 
 /* A history in which the offset has no counterpart is not the one that the user means. */
-static int report_other_result(const struct second_search *s, const struct krc_migration *first,
+static int report_other_result(const struct second_search *s, const struct krc_report_entry *entry,
                                const struct krc_migration *second, bool has_failed)
 {
     struct krc_migration_state *m = s->plan->state;
+    const struct krc_migration *first = &entry->found;
+    struct krc_change *change = &s->plan->list[entry - m->entries].change;
     char result[48] = "cannot be searched";
     if (!has_failed && (second->error_code == KRC_OK || second->error_code == KRC_E_NOT_FOUND)) {
         if (second->verdict == KRC_VERDICT_NOT_FOUND || second->offset == first->offset)
             return KRC_OK;
         snprintf(result, sizeof result, "turns it into %lld", (long long)second->offset);
     }
+    if (!m->forces && !m->is_of_file && change->status == KRC_CHANGE_PLANNED)
+        change->warning = krc_incomplete_copy;
     return krc_report(
-        &m->doubts, KRC_FOUND_OFFSET_UNPROVEN,
+        &m->doubts, KRC_FOUND_OFFSET_UNSAFE,
         KRC_IN_OFFSETS(first->topic, first->partition, first->committed, -1), s->error,
         "%s-%d was truncated or recreated, and krc has used the oldest history in the %s "
         "archive for offset %lld, but history %d %s: if you mean that log, run again "
@@ -107,8 +111,7 @@ static int search_in_history(const struct second_search *s, struct krc_migration
     krc_close(other);
     KRC_TRY(krc_doubt_if_unreadable(rc));
     for (size_t k = 0; k < count; k++)
-        KRC_TRY(
-            report_other_result(s, &s->order[searches[k] - results]->found, searches[k], rc < 0));
+        KRC_TRY(report_other_result(s, s->order[searches[k] - results], searches[k], rc < 0));
     return KRC_OK;
 }
 
@@ -128,13 +131,13 @@ static int search_histories_of_side(struct second_search *s)
 }
 
 int krc_search_other_histories(krc *from, krc *to, const struct krc_migrate_options *options,
-                               const krc_plan *plan, struct krc_report_entry *const *order,
+                               krc_plan *plan, struct krc_report_entry *const *order,
                                krc_error *error)
 {
     struct second_search s = {from, to, *options, plan, order, .error = error};
     /* Only the offsets matter, not what the group would notice there. */
     s.options.unread_max = 1;
-    s.options.foreign = KRC_FOREIGN_UNCHECKED;
+    s.options.is_for_consumer = false;
     s.options.done = NULL;
     s.options.beyond_end = NULL;
     if (!options->same_offsets)

@@ -11,7 +11,7 @@
  * differently.  `order` has all entries of the plan, in the order that krc_migrate needs.
  */
 int krc_search_other_histories(krc *from, krc *to, const struct krc_migrate_options *options,
-                               const krc_plan *plan, struct krc_report_entry *const *order,
+                               krc_plan *plan, struct krc_report_entry *const *order,
                                krc_error *error) KRC_MUST_USE;
 
 #endif

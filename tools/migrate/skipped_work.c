@@ -2,7 +2,7 @@
  * Checks a migration's plan for the remains of a rehearsal, and for metadata that counts offsets.
  *
  * A rehearsal leaves the same state as a real move whose consumers have started.  Only the user can
- * tell them apart, so these checks warn, and change no offset.
+ * tell them apart, so these checks make the plan incomplete, and change no offset.
  */
 #include "migrate/skipped_work.h"
 
@@ -15,7 +15,7 @@
 enum { PASSED_MARKERS_MAX = 16 };
 
 #define DOUBT(m, row, error, ...)                                                              \
-    krc_report(&(m)->doubts, KRC_FOUND_OFFSET_UNPROVEN,                                        \
+    krc_report(&(m)->doubts, KRC_FOUND_OFFSET_UNSAFE,                                          \
                KRC_IN_PARTITION((row)->topic, (row)->partition, .group = (row)->group), error, \
                __VA_ARGS__)
 
@@ -185,22 +185,36 @@ static int is_map_misplaced(const krc_admin *source, const krc_admin *target,
     return krc_spacing_differs(&original, &copy);
 }
 
-int krc_check_offset_maps(const krc_admin *source, const krc_admin *target, const krc_plan *plan,
+/* The consumer then repeats the finished records, instead of skipping unfinished ones. */
+static void drop_offset_map(const krc_admin *source, struct krc_planned *p)
+{
+    const struct krc_change *c = &p->change;
+    p->metadata = "";
+    krc_admin_report(
+        source->config, KRC_FOUND_NOTE, KRC_IN_PARTITION(c->topic, c->partition, .group = c->group),
+        "group %s gets its offset of %s-%d without Parallel Consumer's map of finished "
+        "offsets, which may not fit the copy, so it may repeat finished records",
+        c->group, c->topic, (int)c->partition);
+}
+
+int krc_check_offset_maps(const krc_admin *source, const krc_admin *target, krc_plan *plan,
                           krc_error *error)
 {
     struct krc_migration_state *m = plan->state;
-    for (const struct krc_planned *p = plan->list; p < plan->list + plan->count; p++) {
+    for (struct krc_planned *p = plan->list; p < plan->list + plan->count; p++) {
         const struct krc_change *c = &p->change;
         int rc = gets_source_metadata(plan, p)
                      ? krc_doubt_if_unreadable(is_map_misplaced(source, target, p, error))
                      : 0;
         if (rc == 1 && m->is_of_file)
-            rc = krc_report(&m->doubts, KRC_FOUND_OFFSET_UNPROVEN,
+            rc = krc_report(&m->doubts, KRC_FOUND_OFFSET_UNSAFE,
                             KRC_IN_PARTITION(c->topic, c->partition), error,
                             "%s: the metadata is Parallel Consumer's map of finished offsets, and "
                             "the offsets of %s-%d are spaced differently in the copy: make it "
                             "empty in the output, or that consumer may skip records",
                             c->group, c->topic, (int)c->partition);
+        else if (rc == 1 && c->status != KRC_CHANGE_APPLIED_EARLIER)
+            drop_offset_map(source, p);
         else if (rc == 1)
             rc = DOUBT(m, c, error, KRC_OFFSET_MAP_WARNING, c->group, c->topic, (int)c->partition,
                        m->advice.drop_metadata);

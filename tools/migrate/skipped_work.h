@@ -12,7 +12,7 @@ int krc_check_rehearsal(krc_admin *source, const krc_admin *target, const krc_pl
                         krc_error *error) KRC_MUST_USE;
 
 /* Looks for offset maps (admin/groups/offset_map.h) that would mean other records in the target. */
-int krc_check_offset_maps(const krc_admin *source, const krc_admin *target, const krc_plan *plan,
+int krc_check_offset_maps(const krc_admin *source, const krc_admin *target, krc_plan *plan,
                           krc_error *error) KRC_MUST_USE;
 
 #endif

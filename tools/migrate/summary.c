@@ -7,6 +7,7 @@
 
 #include "admin/options.h"
 #include "base/findings/findings.h"
+#include "migrate/applying.h"
 
 #define SUM_UP(findings, ...) krc_tell(findings, KRC_FOUND_WARNING, KRC_NOWHERE, __VA_ARGS__)
 #define GETS_ABORTED "would get %lld record%s that the source has aborted, or not yet committed"
@@ -18,8 +19,6 @@ struct krc_advice krc_advice_of(const krc_options *options)
 {
     struct krc_advice a;
     snprintf(a.force, sizeof a.force, "%s", krc_option_label(options, KRC_OPTION_FORCE));
-    snprintf(a.safe_offsets, sizeof a.safe_offsets, "%s",
-             krc_option_label(options, KRC_OPTION_SAFE_OFFSETS));
     snprintf(a.unread_max, sizeof a.unread_max, "%s",
              krc_option_label(options, KRC_OPTION_UNREAD_MAX));
     snprintf(a.drop_metadata, sizeof a.drop_metadata, "%s",
@@ -28,24 +27,20 @@ struct krc_advice krc_advice_of(const krc_options *options)
 }
 
 struct search_totals {
-    size_t all, unfound, timed_out, incomplete, passing, maybe_passing, partial,
-        recalled;                  /* offsets */
-    long long missing, not_copied; /* records */
+    size_t all, unfound, timed_out, incomplete, maybe_passing, partial, recalled; /* offsets */
+    long long missing, not_copied;                                                /* records */
 };
 
 /* Of what an earlier run has found, only missing records cannot have changed. */
 static void count_search(struct search_totals *t, const struct krc_migration *m, bool is_earlier)
 {
-    /* passed records alone make it incomplete, too, but have their own warning */
-    bool lacks_records = m->is_incomplete && (m->passed <= 0 || m->missing != 0);
     t->all++;
     t->unfound += m->verdict == KRC_VERDICT_NOT_FOUND;
     t->timed_out += m->error_code == KRC_E_TIMEOUT;
-    t->incomplete += is_earlier ? m->missing > 0 : lacks_records;
-    t->passing += m->passed > 0;
+    t->incomplete += is_earlier ? m->missing > 0 : m->is_incomplete;
     t->maybe_passing += m->passed < 0;
     t->partial += m->is_partial;
-    t->recalled += is_earlier && (lacks_records || m->not_copied > 0);
+    t->recalled += is_earlier && (m->is_incomplete || m->not_copied > 0);
     t->missing += m->missing > 0 ? m->missing : 0;
     t->not_copied += !is_earlier && m->not_copied > 0 ? m->not_copied : 0;
 }
@@ -61,14 +56,8 @@ static void sum_up_timeouts(krc_findings *findings, const struct search_totals *
             t->timed_out, t->all);
 }
 
-static void sum_up_passing(krc_findings *findings, const struct search_totals *t,
-                           const struct krc_advice *advice)
+static void sum_up_passing(krc_findings *findings, const struct search_totals *t)
 {
-    if (t->passing > 0)
-        SUM_UP(findings,
-               "%zu of %zu offsets skip unread records that exist only in the target: use %s to "
-               "get earlier offsets that include those records",
-               t->passing, t->all, advice->safe_offsets);
     if (t->maybe_passing > 0)
         SUM_UP(findings,
                "cannot tell for %zu of %zu offsets whether they skip records that exist only in "
@@ -98,7 +87,7 @@ static void sum_up_incomplete(krc_findings *findings, const struct search_totals
                t->incomplete, t->all);
     else if (t->missing > 0)
         SUM_UP(findings,
-               "the copy is incomplete in %zu of %zu partitions: the group will miss %lld of its "
+               "the copy is incomplete in %zu of %zu partitions: it is missing %lld of the group's "
                "unread records",
                t->incomplete, t->all, t->missing);
     else if (t->incomplete > 0)
@@ -136,22 +125,26 @@ static void name_aborted(krc_findings *findings, const krc_plan *plan)
         if (records == 0 || (next != NULL && strcmp(next->group, c->group) == 0 &&
                              strcmp(next->topic, c->topic) == 0))
             continue;
-        SUM_UP(findings,
-               "in topic %s, group %s " GETS_ABORTED ": " ABORTED_CURE
-               ". If it has already caught up, krc offsets translate names the offset that avoids "
-               "them",
-               c->topic, c->group, records, records == 1 ? "" : "s");
+        SUM_UP(findings, "in topic %s, group %s " GETS_ABORTED ": " ABORTED_CURE, c->topic,
+               c->group, records, records == 1 ? "" : "s");
         records = 0;
     }
 }
 
-static void name_skipped(krc_findings *findings, const krc_plan *plan)
+static void name_skipped(krc_findings *findings, const krc_plan *plan,
+                         const struct krc_advice *advice)
 {
     const struct krc_change *c, *last = NULL;
     for (size_t i = 0; (c = krc_plan_at(plan, i)) != NULL; i++)
         if (c->status == KRC_CHANGE_SKIPPED &&
             (last == NULL || strcmp(last->group, c->group) != 0)) {
-            SUM_UP(findings, "group %s is left alone: %s", c->group, c->warning);
+            if (c->warning == krc_incomplete_copy)
+                SUM_UP(findings,
+                       "group %s is left alone: %s; remove the cause, and run this again, or "
+                       "move the group anyway with %s",
+                       c->group, c->warning, advice->force);
+            else
+                SUM_UP(findings, "group %s is left alone: %s", c->group, c->warning);
             last = c;
         }
 }
@@ -165,7 +158,7 @@ void krc_sum_up_migration(krc_findings *findings, const krc_plan *plan, bool has
         count_search(&t, c->migration, c->status == KRC_CHANGE_APPLIED_EARLIER);
     sum_up_incomplete(findings, &t, has_many_groups);
     sum_up_not_copied(findings, &t, has_many_groups);
-    sum_up_passing(findings, &t, advice);
+    sum_up_passing(findings, &t);
     sum_up_timeouts(findings, &t);
     if (t.partial > 0)
         SUM_UP(findings,
@@ -180,7 +173,7 @@ void krc_sum_up_migration(krc_findings *findings, const krc_plan *plan, bool has
                t.recalled, t.all);
     name_aborted(findings, plan);
     name_ahead(findings, plan, has_many_groups, advice);
-    name_skipped(findings, plan);
+    name_skipped(findings, plan, advice);
 }
 
 void krc_sum_up_undo(krc_findings *findings, const krc_plan *plan, const struct krc_advice *advice)
@@ -190,7 +183,7 @@ void krc_sum_up_undo(krc_findings *findings, const krc_plan *plan, const struct 
         changed += krc_plan_at(plan, i)->status == KRC_CHANGE_AHEAD;
         unknown += krc_plan_at(plan, i)->status == KRC_CHANGE_NOT_FOUND;
     }
-    name_skipped(findings, plan);
+    name_skipped(findings, plan, advice);
     if (changed > 0)
         SUM_UP(findings,
                "%zu of %zu offsets have changed since the migration, and are not reverted; %s "
@@ -201,7 +194,8 @@ void krc_sum_up_undo(krc_findings *findings, const krc_plan *plan, const struct 
                count);
 }
 
-/* Like other findings about a partition, this one also gets a warning for the readers of a table. */
+/* A consumer with offsets of its own usually counts on getting each record once.  Like other findings
+ * about a partition, this one also gets a warning for the readers of a table. */
 static void name_unwanted(krc_findings *findings, const struct krc_translated *row)
 {
     const struct krc_migration *m = row->migration;
@@ -216,9 +210,7 @@ static void name_unwanted(krc_findings *findings, const struct krc_translated *r
     else if (repeats > 0)
         snprintf(what, sizeof what, "may reprocess up to %lld record%s", repeats,
                  repeats == 1 ? "" : "s");
-    if (m->clean_offset >= 0 && m->extra >= 0) /* the source had records to compare */
-        snprintf(cure, sizeof cure, "use offset %lld instead", (long long)m->clean_offset);
-    else if (m->clean_offset >= 0)
+    if (m->clean_offset >= 0)
         snprintf(cure, sizeof cure,
                  "use offset %lld instead, if the copier has finished, and nobody else has written "
                  "to the copy",
@@ -227,7 +219,7 @@ static void name_unwanted(krc_findings *findings, const struct krc_translated *r
         snprintf(cure, sizeof cure, ABORTED_CURE);
     snprintf(text, sizeof text, "%.150s: from offset %lld of %.249s-%d, the consumer %s: %s",
              row->place, (long long)m->offset, m->to_topic, (int)m->partition, what, cure);
-    krc_tell(findings, KRC_FOUND_OFFSET_UNPROVEN,
+    krc_tell(findings, KRC_FOUND_OFFSET_UNSAFE,
              KRC_IN_OFFSETS(m->topic, m->partition, m->committed, -1), "%s", text);
     SUM_UP(findings, "%s", text);
 }
@@ -248,7 +240,7 @@ void krc_sum_up_translation(krc_findings *findings, const struct krc_translated 
                "the copy is behind, or lacks unread records, for %zu of %zu offsets: read the "
                "evidence before you use the output",
                t.incomplete, count);
-    sum_up_passing(findings, &t, advice);
+    sum_up_passing(findings, &t);
     sum_up_timeouts(findings, &t);
     sum_up_not_copied(findings, &t, true);
     if (t.partial > 0)

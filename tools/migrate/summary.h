@@ -9,7 +9,7 @@
 
 /* How the warnings name the options that they recommend. */
 struct krc_advice {
-    char force[64], safe_offsets[64], unread_max[64], drop_metadata[64];
+    char force[64], unread_max[64], drop_metadata[64];
 };
 struct krc_advice krc_advice_of(const krc_options *options);
 

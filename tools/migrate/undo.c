@@ -188,7 +188,8 @@ static void advise_delete(const struct undo *u, const struct krc_suggested *s,
 {
     char command[KRC_COMMAND_SIZE];
     if (s->group != NULL)
-        krc_tell(findings, KRC_FOUND_WARNING, KRC_NOWHERE,
+        krc_tell(findings, u->forces ? KRC_FOUND_OFFSET_UNSAFE : KRC_FOUND_WARNING,
+                 KRC_IN_GROUP(s->group),
                  "group %s keeps its offsets of %s:%s, because the report has no move for them; if "
                  "it has committed them since the migration, it will skip the earlier records "
                  "when it starts again: remove them with %s",

@@ -19,7 +19,7 @@ def translation(facts: Facts, old_name: str) -> str:
     return (
         f'export only the rows of "{old_name}" to old.csv (topic, partition_id and next_offset), '
         f"run krc offsets translate{renaming(facts, old_name)} --from-file old.csv --to-file "
-        "new.csv --strict from the old cluster or the backup to this cluster, follow its warnings, "
+        "new.csv from the old cluster or the backup to this cluster, follow its warnings, "
         "and write the new topic and offsets into the rows, with NULL in the column checkpoint"
     )
 

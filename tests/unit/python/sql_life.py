@@ -144,7 +144,7 @@ class Life(contextlib.ExitStack):
 
     def translate(self, *more):
         files = "--from-file", "old.csv", "--to-file", "new.csv"
-        said = self.obey(["translate", *files, *self.sides()[4:], "--strict", *more]).stderr
+        said = self.obey(["translate", *files, *self.sides()[4:], *more]).stderr
         self.load_rows()
         return said
 

@@ -103,7 +103,7 @@ def test_python_has_all_options():
                krc.list_files, krc.run_backup, krc.check_backup, krc.verify_archive]
     keywords = {name for one in methods for name in getattr(one, "__kwdefaults__", None) or ()}
     assert rows and {name.replace("-", "_") for name in rows} - keywords \
-        == {"no_json", "stay_connected"}
+        == {"count_records", "no_json", "stay_connected"}
 
 
 def test_every_error_and_event():

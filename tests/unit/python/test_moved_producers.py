@@ -1,6 +1,7 @@
 """Records that only the copy has, in krc offsets migrate and translate."""
 
 import json
+import re
 from dataclasses import replace
 
 import krc
@@ -56,37 +57,59 @@ def rolling(tmp_path):
 
 def summary(text):
     line = json.loads(text.splitlines()[0])
-    return [line.get(name) for name in ("toOffset", "safeOffset", "passed", "again", "verdict")]
+    return [line.get(name) for name in ("toOffset", "passed", "again", "verdict")]
 
 
-def test_migrate_names_the_safe_offset_and_takes_it_on_request(rolling, tmp_path):
-    words = "--execute", "--report", tmp_path / "report"
+def stored(sides):
+    with krc.Admin({"offset.store.file": sides.folder / "new.db"}) as new:
+        return new.fetch_offsets("default").to_dict()["default"]
+
+
+def test_migrate_takes_the_safe_offset(rolling, tmp_path):
     for _ in "searched", "recalled":
-        done = rolling.migrate(120, *words)
-        assert (done.returncode, summary(done.stdout)) == (3, [170, 100, 50, 0, "by timestamp"])
-        assert "use --safe-offsets" in done.stderr
-    assert "--force moves it back" in rolling.migrate(120, *words, "--safe-offsets").stderr
-    done = rolling.migrate(120, *words, "--safe-offsets", "--force")
-    assert (done.returncode, summary(done.stdout)) == (0, [100, None, None, 20, "by timestamp"])
-    with krc.Admin({"offset.store.file": tmp_path / "new.db"}) as new:
-        assert new.fetch_offsets("default").to_dict() == {"default": {("t", 0): 100}}
+        done = rolling.migrate(120, "--execute", "--report", tmp_path / "report")
+        assert (done.returncode, summary(done.stdout)) == (0, [100, None, 20, "by timestamp"])
+    assert stored(rolling) == {("t", 0): 100}
+
+
+def test_an_earlier_release_has_committed_an_offset_that_skips_records(rolling, tmp_path):
+    words = "--execute", "--report", (report := tmp_path / "report")
+    rolling.migrate(120, *words)
+    old = '"toOffset":170,"passed":50,"safeOffset":100'
+    report.write_text(report.read_text().replace('"toOffset":100', old))
+    command("offsets", "import", "--store", tmp_path / "new.db", "-", input="t,0,170", text=True)
+    done = rolling.migrate(120, *words)
+    assert done.returncode == 3 and "--force moves it back" in done.stderr
+    assert rolling.migrate(120, *words, "--force").returncode == 0
+    assert stored(rolling) == {("t", 0): 100}
 
 
 def test_translate_does_the_same(rolling):
-    done = rolling.translate(120, "-J")
-    assert (done.returncode, done.stdout) == (3, "t,0,170")
-    assert summary(done.stderr) == [170, 100, 50, 0, "by timestamp"]
-    done = rolling.translate(120, "-q", "--safe-offsets")
-    assert (done.returncode, done.stdout) == (0, "t,0,100")
+    done = rolling.translate(120, "-q")
+    assert (done.returncode, done.stdout) == (3, "t,0,100")
     assert "at most 20 records are read again" in done.stderr
     assert rolling.translate(120, "--same-offsets").stdout == "t,0,120"
 
 
 def test_each_group_has_its_own_result(rolling):
     found = rolling.find(50, 99, 100, 110, 120)
-    assert [(m.offset, m.safe_offset, m.passed, m.is_incomplete) for m in found] == [
-        (50, 50, 0, False), (99, 99, 0, False), (150, 100, 50, True), (160, 100, 50, True),
-        (170, 100, 50, True)]
+    assert [m.offset for m in found] == [50, 99, 100, 100, 100]
+    assert not any(m.is_incomplete for m in found)
+
+
+def test_a_group_is_left_alone_if_the_copy_has_a_hole(tmp_path):
+    sides = Sides(tmp_path, log(*A), log(*A[:80], *A[90:]))
+    done = sides.migrate(50, "--execute")
+    assert done.returncode == 3 and not json.loads(done.stdout)["committed"]
+    assert "is left alone" in done.stderr and "--force" in done.stderr
+    assert sides.migrate(50, "--execute", "--force").returncode == 3
+    assert stored(sides) == {("t", 0): 50}
+
+
+def count_passed(m):
+    """How many records that only the copy has have moved the offset back."""
+    count = re.search(r"earlier, because (\d+) unread", m.evidence)
+    return int(count[1]) if count else m.passed
 
 
 ABORTED = as_state("aborted", [Record(f"x{i}", 99) for i in range(50)])
@@ -112,7 +135,7 @@ WITH_ABORTED = log(*A[:100], *ABORTED, *A[100:])
 def test_copies_of_what_the_source_no_longer_delivers_do_not_count(tmp_path, source, copy, passed,
                                                                    safe):
     m, = Sides(tmp_path, source, log(*copy)).find(len(source.entries))
-    assert (m.passed, m.safe_offset, m.is_incomplete) == (passed, safe, bool(passed)), m.evidence
+    assert (count_passed(m), m.offset, m.is_incomplete) == (passed, safe, False), m.evidence
     assert (m.verdict == krc.Verdict.EXACT) == (not passed)
 
 
@@ -122,8 +145,8 @@ def test_a_masked_record_that_was_processed_does_not_count(tmp_path, masked, mov
     copy = [replace(one, prefix=b"***") if at in masked else one for at, one in enumerate(A)]
     sides = Sides(tmp_path, log(*A), log(*copy[:21], *MOVED[:moved], *copy[21:]))
     done = sides.translate(110)
-    assert (done.returncode, done.stdout) == (3 if moved else 0, f"t,0,{110 + moved}")
-    assert sides.find(110)[0].passed == moved
+    assert (done.returncode, done.stdout) == (3 if moved else 0, f"t,0,{21 if moved else 110}")
+    assert count_passed(sides.find(110)[0]) == moved
 
 
 def by(writer, records):
@@ -157,17 +180,17 @@ AFTER = [Record("after", 121)]
 ])
 def test_moved_records_are_told_from_copies_of_expired_ones(tmp_path, writer, copy, passed, safe):
     m, = Sides(tmp_path, log(*by(writer, A), start=100), log(*copy)).find(120)
-    assert (m.passed, m.safe_offset, m.is_incomplete) == (passed, safe, bool(passed)), m.evidence
+    assert (count_passed(m), m.offset, m.is_incomplete) == (passed, safe, False), m.evidence
 
 
 def test_a_safe_offset_that_may_still_pass_records_is_unproven(tmp_path):
     sides = Sides(tmp_path, log(*A, start=100),
                   log(*A[90:95], *EARLY, *A[95:110], MOVED[9], *A[110:]))
-    done = sides.translate(120, "-q", "--safe-offsets")
-    assert (done.returncode, done.stdout) == (0, "t,0,25")
+    done = sides.translate(120, "-q")
+    assert (done.returncode, done.stdout) == (3, "t,0,25")
     assert "from offset 0 of the target, the group skips records that are" in done.stderr
-    assert sides.translate(120, "--safe-offsets", "--strict").returncode == 3
-    assert sides.migrate(120, "--safe-offsets", "--strict").returncode == 3
+    assert sides.migrate(120).returncode == 0
+    assert sides.migrate(120, "--strict").returncode == 3
 
 
 def test_old_records_that_cannot_be_read_are_a_doubt(tmp_path):
@@ -192,5 +215,5 @@ def test_new_records_after_a_caught_up_group_are_no_repeats(tmp_path, source):
 
 
 def test_but_copies_of_expired_records_are(tmp_path):
-    done = Sides(tmp_path, log(*A, start=110), log(*A, *A[100:105])).translate(120, "--strict")
+    done = Sides(tmp_path, log(*A, start=110), log(*A, *A[100:105])).translate(120)
     assert done.returncode == 3 and "may reprocess up to 5 records" in done.stderr

@@ -96,7 +96,7 @@ class Truth:
                    if name in self.processed or name in self.unread)
 
 
-def judge(cutover, m, is_safe):
+def judge(cutover, m):
     truth = cutover.truth(m.committed)
     if m.offset is None:
         assert cutover.loss in ("copy", "idle") and (truth.unread or truth.there)
@@ -115,19 +115,18 @@ def judge(cutover, m, is_safe):
         return
     assert m.is_incomplete or not truth.skipped(m.offset)
     assert m.verdict != krc.Verdict.EXACT or not m.is_incomplete
-    assert m.passed <= len(passed)
-    assert m.safe_offset <= min(passed, default=m.offset)
-    assert not (is_safe and passed)
+    assert m.passed == 0 and not passed
     assert m.reprocessed is None or m.reprocessed >= truth.repeats(m.offset)
     if cutover.loss in (None, "compacted", "expired"):
-        assert m.is_incomplete == bool(passed)
+        assert not m.is_incomplete
     if cutover.loss == "idle":
         assert m.offset == cutover.copy.start and m.is_incomplete == bool(truth.unread)
     if cutover.loss is None and truth.unread and m.committed > 0:
         place = truth.first[truth.unread[0]]
         safe = min([place, *truth.moved])
-        assert (m.offset, m.safe_offset) == (safe if is_safe else place, safe)
-        assert m.passed == len(passed) and m.reprocessed is not None
+        is_after_repeats = "only processed or aborted records are skipped" in m.evidence
+        assert m.offset > safe if is_after_repeats else m.offset == safe
+        assert m.reprocessed is not None
         assert (m.verdict == krc.Verdict.EXACT) == (safe == place)
 
 
@@ -143,22 +142,21 @@ def world(tmp_path_factory):
 
 
 def results(found):
-    return {(m.topic, m.committed): (m.offset, m.safe_offset, m.passed, m.is_incomplete,
+    return {(m.topic, m.committed): (m.offset, m.passed, m.is_incomplete,
                                      m.reprocessed, m.verdict) for m in found}
 
 
-@pytest.mark.parametrize("is_safe", [False, True])
-def test_no_unread_record_is_passed_silently(world, is_safe):
+def test_no_unread_record_is_passed_silently(world):
     cutovers, source, target = world
     text = "".join(f"g{at},{topic},0,{at}\n" for topic, c in cutovers.items() for at in c.groups)
-    plan = source.plan_migration(target, krc.Offsets.from_text(text), safe_offsets=is_safe)
+    plan = source.plan_migration(target, krc.Offsets.from_text(text))
     migrated = [change.migration for change in plan]
-    translation = source.translate_offsets(target, text=text, safe_offsets=is_safe)
+    translation = source.translate_offsets(target, text=text)
     assert results(migrated) == results(row.migration for row in translation)
     faults = []
     for m in migrated:
         try:
-            judge(cutovers[m.topic], m, is_safe)
+            judge(cutovers[m.topic], m)
         except AssertionError as fault:
             faults.append(f"{m.topic}, {cutovers[m.topic].loss}, at {m.committed}: {m.offset}, "
                           f"{m.evidence}: {str(fault).splitlines()[0]}")

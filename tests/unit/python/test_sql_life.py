@@ -317,7 +317,7 @@ def test_a_moved_producer_is_not_taken_for_aborted_records(life):
 
 
 @pytest.mark.parametrize("flaw", ["expired", "copied twice", "aborted"])
-def test_a_translation_names_the_offset_that_repeats_nothing(life, flaw):
+def test_a_translation_finds_the_offset_that_repeats_nothing(life, flaw):
     life.produce(commits=False, partitions=[0])
     if flaw != "copied twice":
         life.run()
@@ -327,8 +327,7 @@ def test_a_translation_names_the_offset_that_repeats_nothing(life, flaw):
     life.mirror("sales", [first * (2 if flaw == "copied twice" else 1), second])
     life.migrate()
     (translate,) = life.refuses("neither repeats nor skips")
-    assert "use offset" in life.obey([it for it in translate if it != "--strict"]).stderr
-    life.load_rows(life.obey(translate, status=3).stderr)
+    life.load_rows(life.obey(translate, status=3 if flaw == "expired" else 0).stderr)
     life.produce()
     assert completes(life)
 

@@ -8,7 +8,8 @@ static void add_change(krc_findings *findings, const struct krc_change *c)
 {
     const struct krc_migration *m = c->migration;
     const struct krc_spot spot = KRC_IN_PARTITION(c->topic, c->partition, .group = c->group);
-    if (c->status == KRC_CHANGE_SKIPPED)
+    bool is_unsafe = m != NULL && (m->is_incomplete || m->aborted > 0);
+    if (c->status == KRC_CHANGE_SKIPPED && !is_unsafe)
         krc_tell(findings, KRC_FOUND_GROUPS_MISSING, spot,
                  "the offset of group %s in %s-%d is not changed: %s", c->group, c->topic,
                  (int)c->partition, c->warning != NULL ? c->warning : "it has members");
@@ -16,7 +17,7 @@ static void add_change(krc_findings *findings, const struct krc_change *c)
         krc_tell(findings, KRC_FOUND_GROUPS_MISSING, spot,
                  "group %s stays at offset %lld of %s-%d, instead of moving back to %lld", c->group,
                  (long long)c->old_offset, c->topic, (int)c->partition, (long long)c->new_offset);
-    else if (c->status == KRC_CHANGE_NOT_FOUND || (m != NULL && m->is_incomplete))
+    else if (c->status == KRC_CHANGE_NOT_FOUND || is_unsafe)
         krc_tell(findings, KRC_FOUND_OFFSET_UNSAFE, spot, "group %s in %s-%d: %s", c->group,
                  c->topic, (int)c->partition, m != NULL ? m->evidence : "its offset is not known");
     else if (m != NULL && krc_migration_is_unproven(m))

@@ -140,52 +140,61 @@ int krc_add_hint(struct migrating *g, const struct krc_search *s, int64_t offset
     return KRC_OK;
 }
 
-/* A second audit proves that the later offset skips only unwanted records.  If the source has no
- * record left, and all were read, every copied record is unwanted. */
-static int find_clean_offset(struct migrating *g, const struct krc_search *s,
-                             const struct krc_audit *audit)
+static int describe_place(struct migrating *g, const struct krc_search *s,
+                          const struct krc_audit *audit)
+{
+    struct krc_migration *m = g->m;
+    if (count_undecided(g) > 0)
+        (void)krc_conclude(g, KRC_VERDICT_BY_TIMESTAMP, m->offset,
+                           "the committed offset is in transactions that are still open");
+    m->next_offset = audit->next_offset;
+    report_missing(g, audit);
+    report_again(g, audit);
+    m->aborted = audit->aborted_copies;
+    if (m->is_incomplete)
+        m->verdict = KRC_VERDICT_BY_TIMESTAMP;
+    if (s->window.count == 0 || audit->is_partial)
+        return KRC_OK;
+    m->extra = audit->extra;
+    if (audit->extra == 0)
+        return KRC_OK;
+    krc_remark(g, "%" PRId64 " %s only in the target", audit->extra, records_are(audit->extra));
+    return m->missing != 0 && audit->first_absent >= 0 ? krc_add_hint(g, s, audit->first_absent)
+                                                       : KRC_OK;
+}
+
+/* A second audit proves that a later offset skips only processed and aborted records.  If the source
+ * has no record left, and all were read, that is only likely. */
+static int pass_unwanted(struct migrating *g, const struct krc_search *s,
+                         const struct krc_audit *audit)
 {
     const struct krc_place place = {audit->unwanted_end, true, s->committed};
     struct krc_audit later;
     bool may_commit_more = g->from->log.high_watermark > g->from->log.last_stable_offset;
-    if (!g->options->finds_clean_offsets || may_commit_more || g->m->is_incomplete ||
+    if (!g->options->is_for_consumer || may_commit_more || g->m->is_incomplete ||
         g->m->reprocessed < 0)
         return KRC_OK;
-    if (s->window.count == 0 && audit->again > 0) {
+    if (s->window.count == 0 && audit->again > 0)
         g->m->clean_offset = g->to->log.last_stable_offset;
-    } else if (place.offset > 0) {
-        KRC_TRY(krc_audit_run(s, &place, &later, g->error));
-        if (later.again == later.suspected && later.aborted_copies == 0 && later.first_absent < 0 &&
-            later.unexplained == audit->unexplained)
-            g->m->clean_offset = place.offset;
-    }
-    return KRC_OK;
+    if (s->window.count == 0 || place.offset == 0)
+        return KRC_OK;
+    KRC_TRY(krc_audit_run(s, &place, &later, g->error));
+    if (later.again != later.suspected || later.aborted_copies > 0 || later.first_absent >= 0 ||
+        later.unexplained != audit->unexplained)
+        return KRC_OK;
+    (void)krc_conclude(g, g->m->verdict, place.offset,
+                       "the target has every unread record from this offset on, and only processed "
+                       "or aborted records are skipped");
+    return describe_place(g, s, &later);
 }
 
 static int audit_place(struct migrating *g, const struct krc_search *s)
 {
-    struct krc_migration *m = g->m;
     struct krc_audit audit;
-    struct krc_place place = {m->offset, m->verdict == KRC_VERDICT_EXACT, g->copied_to};
+    struct krc_place place = {g->m->offset, g->m->verdict == KRC_VERDICT_EXACT, g->copied_to};
     KRC_TRY(krc_audit_run(s, &place, &audit, g->error));
-    if (count_undecided(g) > 0)
-        (void)krc_conclude(g, KRC_VERDICT_BY_TIMESTAMP, m->offset,
-                           "the committed offset is in transactions that are still open");
-    m->next_offset = audit.next_offset;
-    report_missing(g, &audit);
-    report_again(g, &audit);
-    m->aborted = audit.aborted_copies;
-    KRC_TRY(find_clean_offset(g, s, &audit));
-    if (m->is_incomplete)
-        m->verdict = KRC_VERDICT_BY_TIMESTAMP;
-    if (s->window.count == 0 || audit.is_partial)
-        return KRC_OK;
-    m->extra = audit.extra;
-    if (audit.extra == 0)
-        return KRC_OK;
-    krc_remark(g, "%" PRId64 " %s only in the target", audit.extra, records_are(audit.extra));
-    return m->missing != 0 && audit.first_absent >= 0 ? krc_add_hint(g, s, audit.first_absent)
-                                                      : KRC_OK;
+    KRC_TRY(describe_place(g, s, &audit));
+    return pass_unwanted(g, s, &audit);
 }
 
 /* ---- What the group would pass --------------------------------------------------------------- */
@@ -195,20 +204,9 @@ static void report_passed(struct migrating *g, const struct krc_passed *passed)
     const struct krc_migrate_labels *labels = &g->options->labels;
     struct krc_migration *m = g->m;
     m->passed = passed->doubt == KRC_FOREIGN_SURE && passed->suspect == 0 ? 0 : -1;
-    if (passed->count > 0 && m->offset == passed->first) {
+    if (passed->count > 0)
         krc_remark(g, "this offset is earlier, because %" PRId64 " unread %s only in the target",
                    passed->count, records_are(passed->count));
-    } else if (passed->count > 0) {
-        m->passed = passed->count;
-        m->safe_offset = passed->first;
-        m->is_incomplete = true;
-        m->verdict = KRC_VERDICT_BY_TIMESTAMP;
-        krc_remark(g,
-                   "before this offset, %" PRId64
-                   " %s only in the target, and would never be read: the "
-                   "safe offset is %" PRId64 " (use %s)",
-                   passed->count, records_are(passed->count), passed->first, labels->safe_offsets);
-    }
     if (passed->suspect > 0)
         krc_remark(g,
                    "from offset %" PRId64
@@ -231,14 +229,12 @@ int krc_check_rest(struct migrating *g, const struct krc_search *s)
 {
     struct krc_passed passed = {0};
     krc_error why;
-    int rc = g->options->foreign == KRC_FOREIGN_UNCHECKED
-                 ? KRC_OK
-                 : krc_foreign_find(s, g->m, &passed, &why);
+    int rc = g->options->is_for_consumer ? krc_foreign_find(s, g->m, &passed, &why) : KRC_OK;
     if (rc == KRC_E_NOMEM || rc == KRC_E_INTERRUPTED)
         *g->error = why;
     if (rc == KRC_E_NOMEM || rc == KRC_E_INTERRUPTED || rc == KRC_MIGRATE_WAITS)
         return rc;
-    if (passed.count > 0 && g->options->foreign == KRC_FOREIGN_READ) {
+    if (passed.count > 0) {
         g->m->verdict = KRC_VERDICT_BY_TIMESTAMP;
         g->m->offset = passed.first;
     }

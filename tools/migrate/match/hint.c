@@ -9,6 +9,7 @@
 #include <stdio.h>
 
 #include "base/bytes.h"
+#include "migrate/match/foreign.h"
 #include "base/printable.h"
 
 enum { PROBES = 16, NAME_SIZE = 64 };
@@ -157,11 +158,11 @@ static int read_both(struct hinting *h, int64_t offset, krc_error *error)
 {
     const struct krc_search *s = h->search;
     KRC_TRY(krc_migrate_log_stream(s->from, offset, INT64_MAX, take_probe, h, NULL, error));
-    h->left = s->to->options->unread_max;
+    h->left = krc_foreign_reach(s->to->options);
     KRC_TRY(krc_migrate_log_stream(s->to, s->scan_start, INT64_MAX, take_copy, h, NULL, error));
     if (typical(h) != NULL)
         return KRC_OK;
-    h->left = s->to->options->unread_max;
+    h->left = krc_foreign_reach(s->to->options);
     return krc_migrate_log_stream(s->to, 0, s->scan_start, take_copy, h, NULL, error);
 }
 

@@ -18,6 +18,9 @@ void krc_migrate_log_trim(struct krc_migrate_log *side)
     free(side->tail.marks);
     free(side->tail.ranges);
     free(side->foreign.list);
+    free(side->steps);
+    side->steps = NULL;
+    side->step_count = 0;
     side->tail = (struct krc_log_tail){.from = side->log.last_stable_offset};
     side->foreign = (struct krc_foreign_records){0};
     side->has_floor = false;
@@ -338,6 +341,15 @@ static int read_tail(const struct krc_log_tail *tail, int64_t from, int64_t unti
         unseen->gone_to = gone > 0 ? r->until : unseen->gone_to;
     }
     return rc < 0 ? rc : KRC_OK;
+}
+
+void krc_migrate_log_recount(const struct krc_migrate_log *side, int64_t from, int64_t until,
+                             struct krc_unseen *unseen)
+{
+    if (begin_range(side, &from, &until, NULL) && from < side->tail.from)
+        return;
+    *unseen = (struct krc_unseen){0};
+    (void)read_tail(&side->tail, from, until, NULL, NULL, unseen, NULL);
 }
 
 int krc_migrate_log_expect(struct krc_migrate_log *side, int64_t from)

@@ -60,6 +60,14 @@ struct krc_log_losses {
     char last[384]; /* the consumer's message about the loss that ends at `to` */
 };
 
+/* Records of the original log in [from, end), which the copy has one by one in [place, copy_end). */
+struct krc_step {
+    int64_t from, place, end, copy_end;
+    int64_t records, first_copy;
+    struct krc_unseen unseen; /* in the copy */
+    bool is_timed;
+};
+
 enum krc_foreign_doubt { KRC_FOREIGN_SURE, KRC_FOREIGN_OLDER, KRC_FOREIGN_TOO_FAR };
 
 /* What is known about the records that only the copy has (foreign.h).  A zeroed struct means that
@@ -113,6 +121,8 @@ struct krc_migrate_log {
      * needed it. */
     const char *hint;
     struct krc_foreign_records foreign;
+    struct krc_step *steps; /* what audits have compared, for the partition's later groups */
+    size_t step_count;
 
     enum { KRC_WANTS_NOTHING, KRC_WANTS_OFFSETS, KRC_WANTS_TIME, KRC_WANTS_RECORDS } want;
     /* The timestamp to look up, or the offset from which records should be cached, depending on
@@ -165,6 +175,11 @@ typedef int krc_mark_fn(void *arg, const struct krc_mark *mark, krc_error *error
 int krc_migrate_log_read(struct krc_migrate_log *side, int64_t from, int64_t until,
                          krc_mark_fn *each, void *arg, struct krc_unseen *unseen,
                          krc_error *error) KRC_MUST_USE;
+
+/* A read from the cache counts the unseen offsets up to its `until`, even if `each` has ended it before.
+ * This counts them anew for [from, until), unless that range is not cached. */
+void krc_migrate_log_recount(const struct krc_migrate_log *side, int64_t from, int64_t until,
+                             struct krc_unseen *unseen);
 
 /* Reads a log directly with another handle, or its own, without an effect on its search. */
 int krc_migrate_log_read_aside(const struct krc_migrate_log *side, krc *handle, int64_t from,

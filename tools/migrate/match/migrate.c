@@ -17,7 +17,7 @@
 enum {
     JOB_SET_MAX = 1024,      /* partitions that are searched side by side */
     SEARCHES_PER_CHECK = 16, /* for an interrupt, which may take longer than a search */
-    UNREAD_DEFAULT = 1000000,
+    STEP_OFFSETS = 1 << 18,
     /* The earliest searches are served first, so that they end and release their marks. */
     ROUND_OFFSETS = 1 << 16,
     KEPT_MARKS = 2 * ROUND_OFFSETS,
@@ -235,7 +235,7 @@ int krc_migrate(krc *from, krc *to, const struct krc_migrate_options *options,
     struct job_set set = {.options = *options,
                           .jobs = calloc(size, sizeof *set.jobs),
                           .loading = calloc(size, sizeof *set.loading)};
-    set.options.unread_max = options->unread_max > 0 ? options->unread_max : UNREAD_DEFAULT;
+    set.options.step_offsets = options->step_offsets > 0 ? options->step_offsets : STEP_OFFSETS;
     set.without_ids = set.options;
     set.without_ids.ignores_schema_ids = true;
     int rc = routes == NULL || set.jobs == NULL || set.loading == NULL

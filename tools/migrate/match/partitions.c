@@ -42,7 +42,7 @@ int krc_check_added_partitions(struct migrating *g)
     }
     if (m->verdict == KRC_VERDICT_NOT_FOUND || m->missing > 0 || m->not_copied > 0)
         return krc_refuse_partitions(g);
-    if (g->options->foreign == KRC_FOREIGN_UNCHECKED)
+    if (!g->options->is_for_consumer)
         return KRC_OK;
     m->verdict = KRC_VERDICT_BY_TIMESTAMP;
     m->is_incomplete = true;

@@ -8,7 +8,7 @@
  *      "recordOffset":…,"before":…,"after":…,"byNeighbours":…,"timestampsLeftOut":…,"again":…,
  *      "againUncommitted":…,"missing":…,"notCopied":…,"extra":…,"incomplete":…,
  *      "aborted":…,                                                             unless it is 0
- *      "passed":…,"safeOffset":…,                                               unless none is passed
+ *      "passed":…,                                                              unless none is passed
  *      "previousOffset":…,"previousLeaderEpoch":…,"previousMetadata":…,          for an undo
  *      "evidence":…,"version":1}                                                why
  * and is found again by its beginning.  Of several the last one counts.  "toTopic" is there where
@@ -173,10 +173,8 @@ static void print_result(const struct krc_report_entry *entry, bool is_committed
         at = put_word_member(at, "incomplete", NULL);
     if (m->aborted > 0)
         at = put_count_member(at, "aborted", m->aborted);
-    if (m->passed != 0) {
+    if (m->passed != 0)
         at = put_count_member(at, "passed", m->passed);
-        at = put_count_member(at, "safeOffset", m->safe_offset);
-    }
     fwrite(members, 1, (size_t)(at - members), out);
     print_previous(&entry->context->previous, out);
     fputs("\"evidence\":", out);
@@ -373,7 +371,6 @@ static void recall_findings(const struct krc_json *line, struct krc_migration *m
     m->is_incomplete = is_true(line, "incomplete");
     bool passes = krc_json_member(line, "passed") != NULL;
     m->passed = passes ? krc_json_natural_of(line, "passed", INT32_MAX) : 0;
-    m->safe_offset = passes ? krc_json_natural_of(line, "safeOffset", INT64_MAX) : m->offset;
 }
 
 /* A line that was not committed does not count: the copy, or the options, may have changed. */
@@ -393,11 +390,11 @@ static bool recall(const struct krc_json *line, struct krc_migration *m)
     return false;
 }
 
-/* Whether this run's options ask for more than the line's run has done.  `now` is the target's offset. */
+/* Whether this run asks for more than the line's run has done.  `now` is the target's offset. */
 static bool needs_new_commit(const struct krc_report *report, const struct krc_json *line,
                              const struct krc_previous *now)
 {
-    if (report->takes_safe && krc_json_natural_of(line, "passed", INT32_MAX) > 0)
+    if (krc_json_natural_of(line, "passed", INT32_MAX) > 0) /* releases before 1.0 committed that */
         return true;
     return report->drops_metadata && now->metadata != NULL && now->metadata[0] != '\0' &&
            now->offset == krc_json_natural_of(line, "toOffset", INT64_MAX);

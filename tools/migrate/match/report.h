@@ -19,9 +19,6 @@ struct krc_report {
     const char *from, *to; /* the names of the source and the target, as the lines show them */
     const char *path;      /* NULL: lines are only formatted */
     bool keeps_lines;      /* each entry keeps the text of its line */
-    /* Safe offsets are requested, so an earlier run's offset is not reused if it skips records that
-     * only the copy has (foreign.h). */
-    bool takes_safe;
     /* Metadata is dropped, so an earlier run's offset is committed again if it still has some. */
     bool drops_metadata;
     FILE *out;

@@ -8,17 +8,6 @@
 
 #include "base/arena.h"
 
-/* What to do if records that only the copy has (foreign.h) precede the translated offset. */
-enum krc_foreign_policy {
-    /* Do not look for records that only the copy has, because no consumer continues at the
-     * offset. */
-    KRC_FOREIGN_UNCHECKED,
-    /* Skip the records that only the copy has, and report the migration as incomplete. */
-    KRC_FOREIGN_PASSED,
-    /* Move the offset back, so that the group reads the records that only the copy has. */
-    KRC_FOREIGN_READ,
-};
-
 struct krc_migrate_options {
     bool same_offsets;    /* the copy has the same offsets, even if ids differ */
     bool timeless;        /* the copy has timestamps of its own */
@@ -30,19 +19,19 @@ struct krc_migrate_options {
      * add. */
     const char *const *ignored_headers;
     size_t ignored_header_count;
-    int64_t window_ms; /* how far timestamps may go back within a log */
-    int64_t
-        unread_max; /* unread records of a partition to compare, up to INT32_MAX; 0: 1,000,000 */
-    enum krc_foreign_policy foreign;
-    bool finds_clean_offsets; /* this may take a second audit */
-    bool allows_beyond_end;   /* an offset beyond the end of the source stands for that end */
+    int64_t window_ms;    /* how far timestamps may go back within a log */
+    int64_t unread_max;   /* how many unread records of a partition to compare; 0: all */
+    int64_t step_offsets; /* how many offsets an audit compares at a time; 0 selects the default */
+    /* A consumer continues at the offset.  So it moves back before records that only the copy has
+     * (foreign.h), and forward over unwanted ones. */
+    bool is_for_consumer;
+    bool allows_beyond_end; /* an offset beyond the end of the source stands for that end */
 
     struct krc_arena *texts; /* owns the texts that explain the verdicts */
 
     /* How the evidence names the options that it recommends (krc_options_set_label). */
     struct krc_migrate_labels {
-        const char *map_topic, *unread_max, *ignore_timestamps, *ignore_header, *ignore_headers,
-            *safe_offsets;
+        const char *map_topic, *unread_max, *ignore_timestamps, *ignore_header, *ignore_headers;
     } labels;
 
     /* If not NULL, called for each migration in their order, when it has its results.  A negative
@@ -50,7 +39,9 @@ struct krc_migrate_options {
     int (*done)(void *arg, const struct krc_migration *migration, krc_error *error);
     /* If not NULL, called for each offset that is beyond the end of the source. */
     void (*beyond_end)(void *arg, const struct krc_migration *migration, int64_t end);
-    /* Returns a read_uncommitted consumer of the original log; for KRC_FOREIGN_PASSED and _READ. */
+    /* If not NULL, called during a long audit, for further records.  It may fail the search. */
+    int (*compared)(void *arg, int64_t records, krc_error *error);
+    /* Returns a read_uncommitted consumer of the original log; only for `is_for_consumer`. */
     int (*open_uncommitted)(void *arg, krc **from, krc_error *error);
     void *arg;
 };

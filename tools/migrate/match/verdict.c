@@ -501,7 +501,6 @@ int krc_verdict_find(struct krc_migrate_log *from, struct krc_migrate_log *to,
     KRC_TRY(migrate(&g));
     if (g.options->ignores_schema_ids)
         krc_remark(&g, "schema ids differ in the target, and were not compared");
-    m->safe_offset = m->passed > 0 ? m->safe_offset : m->offset;
     if (from->evidence == NULL || strcmp(from->evidence, g.evidence) != 0)
         from->evidence = krc_arena_text(g.options->texts, krc_bytes_of(g.evidence));
     m->evidence = from->evidence;

@@ -13,9 +13,8 @@ static inline int search_offsets(krc *from, krc *to, const struct krc_migrate_op
     static struct krc_arena texts;
     struct krc_migrate_options all = *options;
     all.texts = &texts;
-    all.labels =
-        (struct krc_migrate_labels){"--map-topic",     "--unread-max",     "--ignore-timestamps",
-                                    "--ignore-header", "--ignore-headers", "--safe-offsets"};
+    all.labels = (struct krc_migrate_labels){"--map-topic", "--unread-max", "--ignore-timestamps",
+                                             "--ignore-header", "--ignore-headers"};
     struct krc_migration **list = calloc(count + 1, sizeof(struct krc_migration *));
     for (size_t i = 0; i < count; i++)
         list[i] = &migrations[i];

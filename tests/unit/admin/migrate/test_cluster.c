@@ -109,7 +109,7 @@ END_TEST
 static struct krc_migration migrate_between(const char *from, const char *to, int one, int two,
                                             int added)
 {
-    static const struct krc_migrate_options options = {.foreign = KRC_FOREIGN_PASSED};
+    static const struct krc_migrate_options options = {.is_for_consumer = true};
     static const char *const names[] = {"one", "two"};
     struct krc_migration m = {.topic = from, .to_topic = to, .committed = 5};
     serve_lock();

@@ -336,7 +336,7 @@ END_TEST
 /* Too many to read without need, then too many to keep. */
 START_TEST(foreign_records_long_before_the_place)
 {
-    options.foreign = KRC_FOREIGN_PASSED;
+    options.is_for_consumer = true;
     const struct shape whole = {.until = 40000};
     migrate_from(whole, 39990, whole, "exact 39990 0 0 0", "");
     for (int size = 40000; size < 2 * KRC_KEPT_OFFSETS; size += KRC_KEPT_OFFSETS) {
@@ -345,7 +345,8 @@ START_TEST(foreign_records_long_before_the_place)
         write_log("from", 0, &COPY(.until = size, .hole = 100, .hole_end = 107));
         write_log("to", 0, &COPY(.until = size));
         ck_assert_int_eq(migrate_all(&m, 1), KRC_OK);
-        ck_assert_msg(m.offset == size && m.passed == 7 && m.safe_offset == 100, "%s", m.evidence);
+        ck_assert_msg(m.offset == 100 && !m.is_incomplete, "%s", m.evidence);
+        check_says(m.evidence, "because 7 unread records are only in the target");
         tempdir_remove();
     }
 }

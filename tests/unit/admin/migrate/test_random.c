@@ -367,7 +367,7 @@ static void count_by_content(const struct outcome *o, int64_t *lacking, int64_t 
 /* ---- The rules ------------------------------------------------------------------------------- */
 
 static int found[4], incomplete, repeating, tight;
-static char what[1024];
+static char what[1500];
 
 static void check_place(const struct krc_migration *m)
 {
@@ -452,6 +452,33 @@ static void check_shared(krc *from, krc *to, const struct krc_migrate_options *o
         ck_assert_str_eq(m->evidence, alone->evidence);
 }
 
+/* The same search with an audit of a few records at a time, as a long log gets it. */
+static void check_in_steps(krc *from, krc *to, struct krc_migrate_options options,
+                           const struct krc_migration *whole)
+{
+    struct krc_migration m = {.topic = "t", .committed = committed};
+    int64_t lacking, surplus;
+    options.step_offsets = 1 + chance(8);
+    ck_assert_int_eq(search_offsets(from, to, &options, &m, 1, NULL), KRC_OK);
+    snprintf(what + strlen(what), sizeof what - strlen(what), "; in steps of %lld: %.400s",
+             (long long)options.step_offsets, m.evidence);
+    ck_assert_msg(m.offset == whole->offset, "%s", what);
+    if (m.verdict == KRC_VERDICT_NOT_FOUND)
+        return;
+    struct outcome o = outcome_at(m.offset);
+    count_by_content(&o, &lacking, &surplus);
+    ck_assert_msg(whole->missing <= 0 || m.is_incomplete || m.is_partial || !are_distinct(), "%s",
+                  what);
+    if (!are_distinct() || is_mixed)
+        return;
+    ck_assert_msg(m.is_incomplete == whole->is_incomplete && !m.is_partial, "%s", what);
+    ck_assert_msg(m.missing < 0 || m.not_copied < 0 ||
+                      (m.missing == o.missing && m.not_copied == o.not_copied),
+                  "%s", what);
+    if (!m.is_incomplete)
+        check_again(&m, &o, surplus);
+}
+
 static void run_case(int number, bool with_own_times)
 {
     static const char *const ignored[] = {"via"};
@@ -473,6 +500,7 @@ static void run_case(int number, bool with_own_times)
     ck_assert_int_eq(search_offsets(from, to, &options, &m, 1, &error), KRC_OK);
     check_rules(number, &m);
     check_shared(from, to, &options, committed * (number % 4) / 4, &m);
+    check_in_steps(from, to, options, &m);
     krc_close(from);
     krc_close(to);
     tempdir_remove();
