@@ -23,7 +23,7 @@ def command(*words):
 
 def commands_in(message):
     """Returns the words of each command that a message names, after "krc offsets"."""
-    lines = re.findall(r"krc offsets (.*? --(?:execute|strict))", str(message))
+    lines = re.findall(r"krc offsets (.*? --(?:execute|to-file new.csv))", str(message))
     return [shlex.split(line) for line in lines]
 
 
@@ -92,8 +92,9 @@ class Life(contextlib.ExitStack):
         to = "--to-bootstrap-server", self.cluster.address
         return *self.origin, *to, *(rename if self.old_name != self.topic else ())
 
-    def migrate(self, *more):
-        return command("offsets", "migrate", "-gg", *self.sides(), "--execute", *more)
+    def migrate(self, *more, status=0):
+        words = "offsets", "migrate", "-gg", *self.sides(), "--execute", *more
+        return logs.krc(*words, text=True, status=status).stderr
 
     def offsets(self, *words):
         return command("offsets", *words, "-b", self.cluster.address)

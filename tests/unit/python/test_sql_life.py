@@ -193,7 +193,8 @@ def test_an_unproven_move_is_refused(life, flaw):
 
 
 def test_a_copy_with_duplicates_is_refused(life):
-    life.logs[0] += life.logs[0]
+    life.produce(partitions=[0])
+    life.logs[0] += life.logs[0][:1]
     life.mirror("sales")
     assert "may refuse to start" in life.migrate()
     life.refuses("neither repeats nor skips")
@@ -261,7 +262,7 @@ def test_copies_of_uncommitted_records_are_refused(life, kind):
         life.append(life.cluster, "sales", 0, [99], commits=True)
     life.mirror("sales", life.read("read_uncommitted"))
     for _ in range(2):  # the second run has only the report
-        said = life.migrate("--report", life.folder / "report")
+        said = life.migrate("--report", life.folder / "report", status=3)
         assert "group g would get 1 record that the source has aborted" in said
     assert "catch up in the source" in life.obey(*life.refuses("aborted ones"), status=3).stderr
 
@@ -273,22 +274,20 @@ def test_no_offset_is_named_that_skips_an_open_transaction(life):
     assert "use offset" not in life.obey(life.refuses("translate")[-1], status=3).stderr
 
 
-def test_any_group_is_warned_of_aborted_records(life):
+def test_any_migration_fails_for_aborted_records(life):
     life.look()
     life.produce()
     life.produce(commits=False)
     life.mirror("sales", life.read("read_uncommitted"))
-    assert "would get 6 records that the source has aborted" in life.migrate()
+    assert "would get 6 records that the source has aborted" in life.migrate(status=3)
 
 
-def test_a_group_that_has_caught_up_learns_how_to_avoid_aborted_records(life):
+def test_a_group_that_has_caught_up_avoids_aborted_records(life):
     life.produce(commits=False)
     life.look()
     life.mirror("sales", life.read("read_uncommitted"))
-    assert "caught up, krc offsets translate names the offset" in life.migrate()
-    exported = logs.krc("offsets", "export", "-gg", *life.origin).stdout
-    translate = "offsets", "translate", "--from-file", "-", *life.sides()
-    assert logs.krc(*translate, input=exported).stderr.count(b"use offset 9 instead") == 2
+    assert "aborted" not in life.migrate()
+    assert [at.offset for at in life.group().values()] == [9, 9]
 
 
 def test_a_row_at_0_gets_no_aborted_records(tmp_path):
@@ -297,7 +296,7 @@ def test_a_row_at_0_gets_no_aborted_records(tmp_path):
         for commits in True, False, True:
             life.produce(commits=commits)
         life.mirror("sales", life.read("read_uncommitted"))
-        life.migrate()
+        life.migrate(status=3)
         life.refuses("aborted ones")
 
 
@@ -317,7 +316,7 @@ def test_a_moved_producer_is_not_taken_for_aborted_records(life):
 
 
 @pytest.mark.parametrize("flaw", ["expired", "copied twice", "aborted"])
-def test_a_translation_finds_the_offset_that_repeats_nothing(life, flaw):
+def test_a_service_gets_the_offset_that_repeats_nothing(life, flaw):
     life.produce(commits=False, partitions=[0])
     if flaw != "copied twice":
         life.run()
@@ -325,9 +324,10 @@ def test_a_translation_finds_the_offset_that_repeats_nothing(life, flaw):
     if flaw == "expired":
         life.cluster.tell("trim sales 0", life.end_of(0))
     life.mirror("sales", [first * (2 if flaw == "copied twice" else 1), second])
-    life.migrate()
-    (translate,) = life.refuses("neither repeats nor skips")
-    life.load_rows(life.obey(translate, status=3 if flaw == "expired" else 0).stderr)
+    life.migrate(status=3 if flaw == "expired" else 0)
+    if flaw == "expired":
+        (translate,) = life.refuses("neither repeats nor skips")
+        life.load_rows(life.obey(translate, status=3).stderr)
     life.produce()
     assert completes(life)
 
