@@ -4,6 +4,7 @@
  */
 #include <string.h>
 
+#include "base/shell.h"
 #include "consumer/private.h"
 
 int krc_refuse_sink(struct krc_store *store, const char *path, krc_error *error)
@@ -76,25 +77,6 @@ int krc_check_store(krc *handle, krc_error *error)
     return rc < 0 ? rc : KRC_OK;
 }
 
-struct shell_word {
-    char text[320];
-};
-
-/* Quotes a word for a shell if necessary.  `placeholder` stands for a word that is too long. */
-static struct shell_word quote(const char *word, const char *placeholder)
-{
-    static const char plain[] =
-        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./";
-    struct shell_word quoted;
-    const char *mark = word[strspn(word, plain)] == '\0' ? "" : "'";
-    char *to = stpcpy(quoted.text, mark);
-    /* Keep room for an escaped quote, the closing quote and the NUL. */
-    for (; *word != '\0' && to < quoted.text + sizeof quoted.text - 6; word++)
-        to = stpcpy(to, *word == '\'' ? "'\\''" : (char[]){*word, '\0'});
-    stpcpy(*word == '\0' ? to : quoted.text, *word == '\0' ? mark : placeholder);
-    return quoted;
-}
-
 KRC_COLD int krc_refuse_renamed_group(krc *handle, const struct krc_topic_partition *place,
                                       krc_error *error)
 {
@@ -105,11 +87,12 @@ KRC_COLD int krc_refuse_renamed_group(krc *handle, const struct krc_topic_partit
     int rc = krc_store_is_left_in_default(store, group, place->topic, place->partition, error);
     if (rc <= 0)
         return rc;
-    struct shell_word file = quote(krc_store_path(store), "FILE"), name = quote(group, "GROUP");
+    struct krc_shell_text file = krc_shell_argument("--store", krc_store_path(store));
     return krc_fail(error, KRC_E_MISMATCH,
                     "%s-%d: the store has its offset under the group \"default\", so group \"%s\" "
                     "would start again: to keep using \"default\", remove group.id (-g); to start "
                     "separately, use krc offsets reset; to continue under the new name, run: krc "
-                    "offsets export --store %s -g default | krc offsets import --store %s -g %s",
-                    place->topic, (int)place->partition, group, file.text, file.text, name.text);
+                    "offsets export %s -g default | krc offsets import %s %s",
+                    place->topic, (int)place->partition, group, file.text, file.text,
+                    KRC_SHELL("-g", group));
 }

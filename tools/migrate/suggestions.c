@@ -6,6 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/shell.h"
+
 enum { FLAGS_SIZE = 2048 };
 
 /* Appends as much as fits. */
@@ -15,17 +17,10 @@ static void append(char *text, size_t size, const char *more)
     snprintf(text + len, size - len, "%s", more);
 }
 
-/* Quotes the value for a POSIX shell, if that is necessary. */
 static void append_flag(char *text, size_t size, const char *flag, const char *value)
 {
-    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
-                                "0123456789_-.,:/@%+=";
-    const char *quote = value[0] != '\0' && value[strspn(value, plain)] == '\0' ? "" : "'";
-    size_t len = strlen(text);
-    snprintf(text + len, size - len, " %s %s", flag, quote);
-    for (; *value != '\0'; value++)
-        append(text, size, *value == '\'' ? "'\\''" : (const char[]){*value, '\0'});
-    append(text, size, quote);
+    append(text, size, " ");
+    append(text, size, KRC_SHELL(flag, value));
 }
 
 int krc_describe_target(const krc_admin *target, krc_plan *plan, struct krc_target_flags *flags,
