@@ -339,7 +339,7 @@ struct krc {
         size_t due;   /* those that were there when the last poll returned */
     } untaken;
     /* Each flag records a warning that is given only once. */
-    bool noted_unprotected, noted_lack_of_times;
+    bool noted_unprotected;
     bool noted_slips[KRC_SLIP_COUNT];
     /* When a partition was first assigned at KRC_LATEST since the last poll, or 0. */
     int64_t latest_since_ms;

@@ -226,17 +226,6 @@ static bool is_same_partition(const struct krc_offset_query *a, const struct krc
     return a->partition == b->partition && strcmp(a->topic, b->topic) == 0;
 }
 
-/* Reports a partition without timestamps, but only once: an old log has many such partitions. */
-static void note_lack_of_times(krc *handle, const struct krc_log_place *place)
-{
-    char text[240];
-    if (handle->noted_lack_of_times)
-        return;
-    handle->noted_lack_of_times = true;
-    snprintf(text, sizeof text, "partition %d: %s", (int)place->partition, KRC_LACKS_TIMES);
-    krc_note_kind(handle, KRC_KIND_NOT_AS_ASKED, place->topic, text);
-}
-
 /*
  * Answers the leading queries that are about the same partition, and returns their number.  It
  * opens the log separately, so that reading is not disturbed.
@@ -262,8 +251,6 @@ static size_t ask_folder(krc *handle, struct krc_offset_query *queries, size_t c
         if (rc < 0)
             queries[i].error = error;
     }
-    if (opened >= 0 && krc_folder_source_of(source)->lacks_times)
-        note_lack_of_times(handle, place);
     if (opened >= 0)
         source->ops->close(source);
     return i;

@@ -73,12 +73,9 @@
       "replicas, name their number with --replication-factor. For a standby, follow the message.") \
     X(OFFSET_UNPROVEN, "offset-unproven", UNPROVEN, \
       "krc cannot tell whether a migrated or translated offset skips records that only the copy " \
-      "has, or it has not compared all unread records. Or the offset may be wrong for its " \
-      "consumer: because of a rehearsal, its commit metadata, or another history of an archive. " \
-      "Or a translated offset would make its consumer reprocess records, or get aborted ones. " \
-      "Or somebody has committed an offset in a standby that may skip records.", \
-      "Follow the message, or read the evidence of that partition. If the search was cut short, " \
-      "raise --unread-max.") \
+      "has, or --unread-max has kept it from comparing all unread records. Or the offset may " \
+      "belong to another history of an archive.", \
+      "Follow the message, or read the evidence of that partition.") \
     X(POLICY_UNKNOWN, "policy-unknown", UNPROVEN, \
       "A prune expires files of a topic whose cleanup.policy the archive does not know. If the " \
       "topic is compacted, an old file may contain the only value of a key.", \
@@ -178,9 +175,10 @@
       "krc compare names the first difference in each partition.") \
     X(OFFSET_UNSAFE, "offset-unsafe", INCOMPLETE, \
       "A migrated or translated offset is not safe: its record was not found in the copy, or " \
-      "the consumer would miss records.", \
-      "Read the evidence of that partition. If the copy is behind, let the copier catch up, and " \
-      "run the command again.") \
+      "the consumer would miss records, get aborted ones, or read the whole copy again. Or a " \
+      "rehearsal has left an offset that skips records.", \
+      "Follow the message, or read the evidence of that partition. If the copy is behind, let " \
+      "the copier catch up, and run the command again.") \
     \
     X(FILE_DAMAGED, "file-damaged", FAILED, \
       "A checksum is wrong, or a batch, an index or a saved file cannot be read.", \

@@ -291,7 +291,6 @@ KRC_COLD static int find_folder_time(struct krc_folder_source *s, struct krc_tim
     KRC_TRY(find_folder_end(s, &scan.end, error));
     s->expected = -1; /* the reader has moved */
     KRC_TRY(krc_log_look_up_time(&lookup, scan.time_ms, &match, error));
-    s->lacks_times |= match.lacks_times;
     scan.candidate = scan.next = match.offset < 0 ? scan.end : krc_least(match.offset, scan.end);
     if (match.may_be_hidden)
         KRC_TRY(scan_folder_for_time(s, &scan, error));
@@ -502,13 +501,6 @@ static bool remark_below_start(const struct krc_folder_source *s, struct krc_eve
     return s->batch_end < start && first < s->batch_end;
 }
 
-static bool remark_times(const struct krc_folder_source *s, struct krc_event *event)
-{
-    event->from = s->log->log_start_offset;
-    snprintf(event->message, sizeof event->message, "%s", KRC_LACKS_TIMES);
-    return s->lacks_times;
-}
-
 static bool remark_unproven(const struct krc_folder_source *s, struct krc_event *event)
 {
     event->type = s->base.config->is_strict ? KRC_EVENT_LOST : event->type;
@@ -528,8 +520,8 @@ KRC_COLD static bool remark(const struct krc_source *source, int i, struct krc_e
 {
     const struct krc_event blank = *event;
     static bool (*const remarks[])(const struct krc_folder_source *, struct krc_event *) = {
-        remark_tail,  remark_below_start, remark_missing_end, remark_beyond_high_watermark,
-        remark_times, remark_unproven,    remark_stuck};
+        remark_tail,     remark_below_start, remark_missing_end, remark_beyond_high_watermark,
+        remark_unproven, remark_stuck};
     for (size_t k = 0; k < sizeof remarks / sizeof *remarks; k++) {
         *event = blank;
         if (remarks[k](log_of(source), event) && i-- == 0)

@@ -22,7 +22,6 @@ struct krc_folder_source {
     bool has_batch;   /* `batch` was read and is not finished */
     struct krc_log_batch batch;
     bool reported_end; /* krc has reported that the end of the log is missing */
-    bool lacks_times;  /* a record was looked for by time, but records have no timestamps */
     /* How many records were returned at or after the high watermark. */
     int64_t beyond_high_watermark;
     struct krc_log_verdict verdict; /* on the transaction at `stable` */
@@ -46,11 +45,6 @@ struct krc_folder_source *krc_folder_source_of(struct krc_source *source);
 /* Finds the last stable offset.  No scan is needed once a fetch has reached it. */
 int krc_folder_source_stable(struct krc_folder_source *source, int64_t *stable,
                              krc_error *error) KRC_MUST_USE;
-
-/* The note for a lookup by time in a log whose records have no timestamps. */
-#define KRC_LACKS_TIMES                                                                           \
-    "the records have no timestamps (message format before Kafka 0.10), so they cannot be found " \
-    "by time: use offsets instead"
 
 /* Reads the batch with `offset`; does not change the position of fetches. */
 int krc_folder_source_batch_at(struct krc_folder_source *source, int64_t offset,

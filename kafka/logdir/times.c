@@ -72,14 +72,17 @@ static int include_hole(const struct krc_log_lookup *l, int64_t *offset, krc_err
     return rc;
 }
 
-/* Checks whether the lookup found nothing because the records have no timestamps.  The last batch
+/* Fails if the lookup found nothing because the records have no timestamps.  The last batch
  * decides, unless it is corrupt. */
-static int examine_times(const struct krc_log_lookup *l, struct krc_log_match *match,
-                         krc_error *error)
+static int require_times(const struct krc_log_lookup *l, krc_error *error)
 {
     struct krc_log_batch last;
     int rc = krc_reader_batch_at(l->reader, l->batch_end - 1, &last, error);
-    match->lacks_times = rc == KRC_OK && last.header.max_timestamp < 0;
+    if (rc == KRC_OK && last.header.max_timestamp < 0)
+        return krc_fail(error, KRC_E_UNSUPPORTED,
+                        "cannot find a time in %s-%d: its records have no timestamps, as before "
+                        "Kafka 0.10; use offsets instead",
+                        l->log->place->topic, (int)l->log->place->partition);
     return rc == KRC_E_CORRUPT ? KRC_OK : rc;
 }
 
@@ -90,6 +93,5 @@ int krc_log_look_up_time(const struct krc_log_lookup *lookup, int64_t timestamp_
     KRC_TRY(match_in_log(lookup, timestamp_ms, match, error));
     if (match->begins_batch && match->offset > lookup->log->log_start_offset)
         return include_hole(lookup, &match->offset, error);
-    return match->offset < 0 && lookup->batch_end > 0 ? examine_times(lookup, match, error)
-                                                      : KRC_OK;
+    return match->offset < 0 && lookup->batch_end > 0 ? require_times(lookup, error) : KRC_OK;
 }

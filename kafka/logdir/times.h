@@ -23,10 +23,9 @@ struct krc_log_match {
     bool begins_batch; /* the record is the first of its batch */
     /* Consumers may not see the record, because it is a control record or part of a transaction. */
     bool may_be_hidden;
-    bool lacks_times; /* nothing matched because the records have no timestamps */
 };
 
-/* Finds the first record with this timestamp or a later one. */
+/* Finds the first record with this timestamp or a later one.  Fails in a log without timestamps. */
 int krc_log_look_up_time(const struct krc_log_lookup *lookup, int64_t timestamp_ms,
                          struct krc_log_match *match, krc_error *error) KRC_MUST_USE;
 

@@ -28,6 +28,7 @@ flat() {
     same "$1: $few, then $each comparisons per partition" 1 $((each <= 2 * few))
 }
 
+echo transaction.stuck.ms=1000000000000 >"$dir/old" # the logs have an open transaction of 2023
 for count in $FEW $MANY; do
     python3 -B bench/many.py "$dir/$count" $count || exit 1
 done
@@ -35,7 +36,7 @@ for command in "read --store $dir/%.db" 'read --tail 1' verify topics txns 'offs
     'read EACH_TOPIC' 'report --html -' "replay --to $dir/%.out"; do
     flat "$KRC $command -d $dir/%"
 done
-flat "$KRC compare -d $dir/% --to-log-dir $dir/%"
+flat "$KRC compare -d $dir/% --to-log-dir $dir/% -F $dir/old --to-command-config $dir/old"
 flat "$KRC offsets list --store $dir/%.db EACH_TOPIC"
 migrate="$KRC offsets migrate --store $dir/%.db -d $dir/% --to-log-dir $dir/% --to-store $dir/%.to"
 flat "$migrate --report $dir/%.report"

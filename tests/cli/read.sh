@@ -126,13 +126,10 @@ for where in latest @now @+10m @-1s; do
 done
 expect 2 '' "krc: -o @1760000000 is in milliseconds, which is 1970-01-21T08:53:20.000Z; for \
 seconds, use @1760000000000$more" read -q -d "$LOGS" -t trimmed -o @1760000000 --until 52
-no_times='the records have no timestamps (message format before Kafka 0.10), so they cannot be found by time: use offsets instead'
-run 0 read -d "$FIXTURES/kafka-0.8.2" -t v0-none -o @2015-01-01 -f ''
-same '-o @TIME of records without one' "krc: v0-none: partition 0: $no_times" \
-    "$(grep no.timestamps "$dir/err")"
-run 0 read -d "$FIXTURES/kafka-0.8.2" -t v0-none --until @2015-01-01 -f ''
-same '--until @TIME of records without one' "krc: v0-none-0: $no_times" \
-    "$(grep no.timestamps "$dir/err")"
+for flag in -o --until; do
+    expect 1 '' "krc: cannot find a time in v0-none-0: its records have no timestamps, as before \
+Kafka 0.10; use offsets instead" read -q -d "$FIXTURES/kafka-0.8.2" -t v0-none $flag @2015-01-01
+done
 same '--until a time to come, of a folder' "$all" "$(offsets --until @+1d)"
 same '--until a time before 1970' '' "$(offsets --until @1969-12-31)"
 same '--until the last time there is' "$all" "$(offsets --until @9223372036854775807)"
