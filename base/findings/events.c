@@ -165,7 +165,7 @@ void krc_tell_error(krc_findings *findings, enum krc_found kind, const krc_error
 /* The error at the end of a run only sums up its notes and earlier errors. */
 void krc_findings_add_error(krc_findings *findings, const krc_error *error)
 {
-    if (error->code == KRC_E_INCOMPLETE && error->kind != KRC_KIND_OTHER &&
+    if (error->code == KRC_E_INCOMPLETE && error->kind != KRC_KIND_REMARK &&
         krc_findings_verdict(findings, false) != KRC_OUTCOME_COMPLETE)
         return;
     krc_tell_error(findings,

@@ -13,7 +13,6 @@
 #include "migrate/match/settings.h"
 
 const char krc_active_in_source[] = "it has active members in the source";
-const char krc_incomplete_copy[] = "it could miss unread records in the target";
 
 static bool is_undecided(const struct krc_change *c)
 {

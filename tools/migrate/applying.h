@@ -25,7 +25,6 @@ extern const struct krc_plan_kind krc_migration_kind;
 
 /* The warning of a change whose group has members in the source.  It is compared by its address. */
 extern const char krc_active_in_source[];
-extern const char krc_incomplete_copy[];
 
 /* Sets `*kept` to what the report's line for the i-th change says about the target. */
 int krc_migration_note_context(krc_plan *plan, size_t i, struct krc_uuid source_id,

@@ -7,13 +7,14 @@
 
 #include "admin/options.h"
 #include "base/findings/findings.h"
-#include "migrate/applying.h"
 
 #define SUM_UP(findings, ...) krc_tell(findings, KRC_FOUND_WARNING, KRC_NOWHERE, __VA_ARGS__)
 #define GETS_ABORTED "would get %lld record%s that the source has aborted, or not yet committed"
 #define ABORTED_CURE                                                     \
     "let it catch up in the source first, or copy the topic again with " \
     "isolation.level=read_committed"
+
+const char krc_incomplete_copy[] = "it could miss unread records in the target";
 
 struct krc_advice krc_advice_of(const krc_options *options)
 {

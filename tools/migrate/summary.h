@@ -7,6 +7,9 @@
 
 #include <krc-admin.h>
 
+/* The warning of a change whose group is left alone for this reason.  It is compared by its address. */
+extern const char krc_incomplete_copy[];
+
 /* How the warnings name the options that they recommend. */
 struct krc_advice {
     char force[64], unread_max[64], drop_metadata[64];

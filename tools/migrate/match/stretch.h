@@ -2,7 +2,8 @@
 #ifndef KRC_MIGRATE_MATCH_STRETCH_H
 #define KRC_MIGRATE_MATCH_STRETCH_H
 
-#include "migrate/match/audit.h"
+#include "migrate/match/counts.h"
+#include "migrate/match/search.h"
 
 /* The records before `from` count as processed, because a further copy of one is a repeat. */
 struct krc_stretch {
