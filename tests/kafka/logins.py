@@ -131,14 +131,14 @@ class Operator:
 
     def rehearse(self):
         for _ in range(2):  # the second run takes its results from the report
-            done = self.type_in(guide.REHEARSE + " -J").expect_word("the whole copy")
+            done = self.type_in(guide.REHEARSE + " -J", 3).expect_word("the whole copy")
         done.expect_word("committed 0 of 5 offsets; 5 were already committed")
         self.type_in(guide.REHEARSE.replace("billing", shlex.quote(PARTLY))).expect_word(
             "committed 1 of 1 offset"
         )
         self.new.commit(PARTLY, {("orders", 1): 20, ("orders", 2): 20})
         self.new.commit("billing", {("orders", 0): 30, ("unread", 0): 20})
-        self.follow_advice(self.type_in(guide.END_REHEARSAL), 2)
+        self.follow_advice(self.type_in(guide.END_REHEARSAL, 3), 2)
         self.check_offsets("after the rehearsal", self.new, dict.fromkeys(GROUPS, {}))
 
     def move(self):
@@ -151,7 +151,8 @@ class Operator:
         same("rows on a terminal", 3, len(re.findall(r"^running .* left alone ", screen, re.M)))
         check("one group is missing", None if " 1 groups-missing" in screen else screen)
         member.interrupt()
-        self.follow_advice(self.type_in(guide.MOVE).expect_word("4 moved"), 1)
+        self.follow_advice(self.type_in(guide.MOVE, 3).expect_word("4 moved"), 1)
+        self.type_in(guide.MOVE)
         self.check_offsets("after the move", self.new, GROUPS)
         for command in guide.OLD_LAG, guide.NEW_LAG, guide.TO_LOG_START, guide.TO_LOG_END:
             self.paste(command)
@@ -166,13 +167,14 @@ class Operator:
         said = self.type_in(guide.MOVE_BACK, 3).expect_word("1 not found").err.decode()
         check("no further run is asked for", said if re.search("members|map-topic", said) else None)
         self.check_offsets("after the rollback", self.old, progress)
-        self.follow_advice(self.type_in(guide.UNDO), 1)
+        self.follow_advice(self.type_in(guide.UNDO, 3), 1)
         self.check_offsets("after the undo", self.new, dict.fromkeys(GROUPS, {}))
 
     def migrate_again(self):
         """Whoever ignores the warning of the undo gets another chance."""
         self.new.commit(PARTLY, {("orders", 2): 20})
-        self.follow_advice(self.type_in(guide.PLAN.replace("--all-groups", f'-g "{PARTLY}"')), 1)
+        plan = guide.PLAN.replace("--all-groups", f'-g "{PARTLY}"')
+        self.follow_advice(self.type_in(plan, 3), 1)
         self.check_offsets("after the advice", self.new, {PARTLY: {}})
 
 

@@ -111,7 +111,8 @@ def rows(done):
     """Also checks that the exit status agrees with them."""
     found = {(row["topic"], row["partition"]): row
              for row in map(json.loads, done.out.splitlines())}
-    done.expect(3 * any(row["incomplete"] or row["verdict"] == "not found"
+    done.expect(3 * any(row["incomplete"] or row["verdict"] == "not found" or "aborted" in row
+                        or "the log end is right" in row["evidence"]
                         for row in found.values()))
     return found
 
@@ -161,7 +162,7 @@ def check_onward(folder, brokers, helpers, sides, chance):
                    chance.randint(offsets["logStart"], offsets["end"]))
     report = f"{folder}/report"
     dry = rows(migrate(brokers, "onward", "--report", report))
-    again = rows(migrate(brokers, "onward", "--report", report, "--execute"))
+    again = rows(migrate(brokers, "onward", "--report", report, "--execute", "--force"))
     check("all are found", next((repr(r) for r in dry.values() if r["toOffset"] is None), None))
     check("the report is gone on from", differ(
         sorted((p, row["toOffset"]) for p, row in dry.items()),
@@ -184,9 +185,12 @@ def check_example(brokers, group, *program):
                   stdout=subprocess.DEVNULL).wait()
     is_complete = all(r["toOffset"] is not None and not r["incomplete"] for r in planned.values())
     check(f"{name}, exit status", differ([0 if is_complete else 3], [moved]))
-    there = json.loads(krc("offsets", "export", "-b", brokers[1].bootstrap, "-g", group, "-J"))
+    there = json.loads(run("offsets", "export", "-b", brokers[1].bootstrap, "-g", group, "-J").out
+                       or "[]")
+    is_moved = not any(r["incomplete"] for r in planned.values())
     check(f"{name}, offsets", differ(
-        sorted((p, r["toOffset"]) for p, r in planned.items() if r["toOffset"] is not None),
+        sorted((p, r["toOffset"]) for p, r in planned.items()
+               if is_moved and r["toOffset"] is not None),
         sorted(((r["topic"], r["partition"]), r["offset"]) for r in there)))
 
 

@@ -82,10 +82,7 @@ def check_parallel_consumer(m):
     finished = m.job("parallel", program, "p", "restored", "10", until=lambda out: len(out) >= 24)
     m.restore("p").expect_word("run again with --drop-metadata")
     m.restore("p", "--drop-metadata")
-    for group in "warned", "cured":
-        line = "restored", "p", "--to-group", group, "--report", m.folder / group
-        m.migrate(*line).expect_word("run again with --drop-metadata")
-    m.migrate(*line, "--drop-metadata")
+    m.migrate("restored", "p", "--to-group", "moved").expect_word("metadata")
     last = int(m.helper("send", "new.p", 0, 0, 50, 4))  # beyond the end of the map
 
     def skips_work(group):
@@ -94,8 +91,8 @@ def check_parallel_consumer(m):
         )
         return bool(m.values("p") - {*finished, *lines})
 
-    for group in "warned", "cured", "restored":
-        same(f"whether group {group} skips work", group == "warned", skips_work(group))
+    for group in "moved", "restored":
+        same(f"whether group {group} skips work", False, skips_work(group))
 
 
 def check_resumed():

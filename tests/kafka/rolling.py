@@ -74,7 +74,9 @@ class Rolling:
         done = migrate(self.brokers, group, "--topic-prefix", "old.")
         found = {partition: row for (_, partition), row in rows(done).items()}
         translated = self.translate(offsets, "--topic-prefix", "old.")
-        wanted = done.status, {COPY: {str(p): row["toOffset"] for p, row in found.items()}}
+        may_repeat = any(row["again"] != row["againUncommitted"] for row in found.values())
+        moved = {COPY: {str(p): row["toOffset"] for p, row in found.items()}}
+        wanted = max(done.status, 3 * may_repeat), moved
         got = translated.status, json.loads(translated.out or "null")
         check(f"{group}, translated alike", None if got == wanted else f"{got}, not {wanted}")
         check(f"{group}, idle", None if found[IDLE]["toOffset"] == there.ends[IDLE]
@@ -85,8 +87,7 @@ class Rolling:
         own = set(there.count("read_committed", BUSY)) - set(here.count("read_uncommitted", BUSY))
         unread = here.count("read_committed", BUSY, offsets[BUSY])
         never = len((own | unread.keys()) - gets.keys())
-        is_right = (never, done.status) == (0, 0)
-        check(f"{group}, passed", None if is_right else f"{never} are never read: {row}")
+        check(f"{group}, passed", f"{never} are never read: {row}" if never else None)
         had = here.count("read_committed", BUSY)
         again = sum(count - unread[record] for record, count in gets.items() if record in had)
         check(f"{group}, repeats", None if again <= row["again"] else f"{again} are repeated: {row}")

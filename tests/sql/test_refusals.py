@@ -199,8 +199,9 @@ def test_mirrormaker_has_copied_aborted_records(life, clusters):
         wait_until("the copy", lambda: life.read() == everything, 3 * PATIENCE)
     finally:
         mirror.kill()
-    assert "would get 12 records that the source has aborted" in life.migrate()
+    assert "would get 12 records that the source has aborted" in life.migrate(status=3)
     assert "catch up in the source" in life.obey(*life.refuses("aborted ones"), status=3).stderr
     life.catch_up_in_the_source()
-    life.load_rows(life.obey(*life.refuses("was moved from"), status=3).stderr)
+    life.obey(*life.refuses("was moved from"))
+    life.load_rows()
     assert life.goes_on()

@@ -10,6 +10,7 @@
 
 #include "admin/groups/offset_map.h"
 #include "migrate/applying.h"
+#include "migrate/match/settings.h"
 
 /* A group that has passed more offsets than this is assumed to have passed records, too. */
 enum { PASSED_MARKERS_MAX = 16 };
@@ -55,6 +56,8 @@ static int check_moved_earlier(krc *logs, const krc_plan *plan, const struct krc
 {
     struct krc_migration_state *m = plan->state;
     const struct krc_change *c = &p->change;
+    if (strstr(c->migration->evidence, KRC_LOG_END_IS_RIGHT) != NULL)
+        return KRC_OK; /* krc has advised moving it on */
     int rc = krc_doubt_if_unreadable(has_passed_records(logs, c, error));
     if (rc == 0)
         rc = has_other_map(plan, p, error);

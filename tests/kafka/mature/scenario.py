@@ -81,7 +81,7 @@ class Operator:
     def rehearse(self):
         self.produce_and_copy()
         self.type_in(guide.COMPARE)
-        self.type_in(guide.REHEARSE)
+        self.type_in(guide.REHEARSE, 3).expect_word("would read the whole copy in old.purged")
         for name in TOPICS:
             self.new.consume("billing", name, 31)
         self.type_in(guide.END_REHEARSAL)
@@ -98,9 +98,13 @@ class Operator:
                 wanted = len(there - here), len(here - there)
                 same(f"excused in {row['topic']}", wanted, (row["expired"], row["overdue"]))
 
-    def move(self, status):
-        plan = self.rows(guide.PLAN, status)
-        self.type_in(guide.MOVE, status)
+    def move(self, may_lack):
+        """The status is 3 in any case, because only the copy of "purged" still has records."""
+        plan = self.rows(guide.PLAN, 3)
+        same("whether records are missing", may_lack, any(row["incomplete"] for row in plan))
+        self.type_in(guide.MOVE, 3).expect_word("would read the whole copy in old.purged")
+        for group in {row["group"] for row in plan if row["incomplete"]}:
+            self.type_in(guide.MOVE.replace("--all-groups", f"-g {group} --force"), 3)
         for row in plan:
             if "the log end is right" in row["evidence"]:
                 self.reset(guide.TO_LOG_END, row)
@@ -109,7 +113,7 @@ class Operator:
             elif row["verdict"] != "exact":
                 is_covered = re.search(f"{OVERTAKEN}|has read everything", row["evidence"])
                 check("the guide covers the verdict", None if is_covered else repr(row))
-        self.check_unread(self.old, self.new, may_lack=status == 3)
+        self.check_unread(self.old, self.new, may_lack=may_lack)
 
     def catch_up(self):
         for row in self.rows(guide.PLAN, 3):
@@ -129,7 +133,8 @@ class Operator:
         for name in TOPICS:
             for group in GROUPS:
                 self.new.consume(group, name, 7)
-        self.type_in(guide.MOVE_BACK, 3).expect_word(" 0 left alone")
+        self.type_in(guide.MOVE_BACK, 3).expect_word("group reports is left alone")
+        self.type_in(guide.MOVE_BACK + " --force", 3).expect_word(" 0 left alone")
         self.check_unread(self.new, self.old, may_lack=True)
         self.type_in(guide.UNDO)
 
@@ -163,8 +168,7 @@ class Operator:
         self.rehearse()
         self.compare()
         self.catch_up()
-        self.type_in(guide.PLAN + " --strict")  # no warning
-        self.move(0)
+        self.move(may_lack=False)
         self.check_lag()
         self.roll_back()
         self.check_no_offsets("the next attempt starts anew")
@@ -172,7 +176,7 @@ class Operator:
         self.place_groups()  # this time, they cannot catch up
         self.produce_and_copy()
         self.type_in(guide.COMPARE)
-        self.move(3)
+        self.move(may_lack=True)
         self.roll_back()
 
 
