@@ -22,8 +22,8 @@
             return krc_try_rc_;   \
     } while (0)
 
-/* Sets the message and returns `code`.  `error` may be NULL.  Clears the location.  Unprintable
- * characters are escaped (base/printable.h). */
+/* Sets the message and returns `code`.  `error` may be NULL.  Clears the location.  Secrets are
+ * hidden, and unprintable characters are escaped (base/printable.h). */
 int krc_fail(krc_error *error, int code, const char *format, ...) KRC_PRINTF(3, 4);
 
 /* Like krc_fail, for a failed system call: appends errno's text.  ENOSPC and EDQUOT become

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/secrets.h"
 #include "base/utf8.h"
 
 /* Unicode 15: controls (Cc), separators (Zl, Zp), interlinear annotations, and
@@ -72,6 +73,7 @@ char *krc_printable_copy(const void *text, size_t len)
 void krc_make_printable(char *text, size_t size)
 {
     char raw[8192];
+    krc_hide_secrets(text, size);
     size_t len = strlen(text), good = 0, n;
     assert(size <= sizeof raw);
     while (good < len && (n = krc_printable_character(text + good, len - good)) > 0)

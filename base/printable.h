@@ -17,7 +17,8 @@ size_t krc_printable(char *out, size_t size, const void *text, size_t len);
 /* An escaped copy, to be freed.  NULL: out of memory. */
 char *krc_printable_copy(const void *text, size_t len);
 
-/* Escapes in place, in an array of `size` bytes (at most 8192).  What does not fit is cut off. */
+/* Prepares a message in place: hides secrets (base/secrets.h), and escapes the rest.  The array has
+ * `size` bytes, at most 8192.  What does not fit is cut off. */
 void krc_make_printable(char *text, size_t size);
 
 /* The length of the printable character at `text`; 0 if its first byte has to be escaped. */

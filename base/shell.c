@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/names.h"
 #include "base/printable.h"
+#include "base/secrets.h"
 
 #define PLAIN KRC_NAME_LETTERS ",:/@+="
 
@@ -52,7 +53,7 @@ KRC_COLD struct krc_shell_text krc_shell_argument(const char *flag, const char *
     while (i < len && to < out.text + sizeof out.text - sizeof "\\000')\"")
         to = put_byte(to, quoting, value[i++]);
     /* $(...) would drop a final newline. */
-    bool is_exact = i == len && (len == 0 || value[len - 1] != '\n');
+    bool is_exact = i == len && (len == 0 || value[len - 1] != '\n') && !krc_has_secret(value);
     stpcpy(is_exact ? to : start, is_exact ? closing[quoting] : "<...>");
     return out;
 }

@@ -1,7 +1,7 @@
 /*
  * Quotes the arguments of the commands that messages suggest.  A user pastes such a command into a
  * shell, so it must either act on exactly the name that krc means, or not run at all.
- * python/krc/sql/_shell.py and the saver follow the same rules.
+ * python/krc/sql/_shell.py and the saver have their own functions.
  */
 #ifndef KRC_BASE_SHELL_H
 #define KRC_BASE_SHELL_H
@@ -15,7 +15,7 @@ struct krc_shell_text {
  * that stands alone.  The result is printable, so a message does not change it.
  *
  * A value that begins with a dash is joined to its flag, and such a path gets "./".  A value that
- * is too long, or ends with a newline, becomes `<...>`, which a shell refuses to run.
+ * is too long, ends with a newline or has a secret becomes `<...>`, which a shell refuses to run.
  */
 struct krc_shell_text krc_shell_argument(const char *flag, const char *value);
 

@@ -10,6 +10,7 @@
 
 #include "base/clock.h"
 #include "base/printable.h"
+#include "base/secrets.h"
 
 void krc_trace_print(const struct krc_tracer *tracer, unsigned categories, const char *format, ...)
 {
@@ -25,6 +26,7 @@ void krc_trace_print(const struct krc_tracer *tracer, unsigned categories, const
     va_start(args, format);
     vsnprintf(text + len, sizeof text - (size_t)len, format, args);
     va_end(args);
+    krc_hide_secrets(text, sizeof text);
     size_t room = sizeof line - sizeof omission;
     if (krc_printable(line, room, text, strlen(text)) >= room)
         memcpy(line + strlen(line), omission, sizeof omission);

@@ -10,6 +10,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/secrets.h"
+#include "base/shell.h"
 #include "cmd/common/help.h"
 #include "cmd/common/mistyped.h"
 #include "cmd/common/report.h"
@@ -194,10 +196,11 @@ static int refuse_from(const struct cmd_command *self, const char *value)
 {
     bool is_offset = *value != '\0' && value[strspn(value, "0123456789")] == '\0';
     bool is_time = !is_offset && cmd_parse_moment(value, &(int64_t){0});
+    char start[80];
+    snprintf(start, sizeof start, "%s%s", is_time ? "@" : "", value);
     return cmd_usage(
-        "%s: --from is short for --from-beginning, which takes no value; use -o %s%s instead",
-        self->name, is_time ? "@" : "",
-        is_offset || is_time || *value == '@' ? value : "N or -o @TIME");
+        "%s: --from is short for --from-beginning, which takes no value; use %s instead",
+        self->name, is_offset || *start == '@' ? KRC_SHELL("-o", start) : "-o N or -o @TIME");
 }
 
 /* An operand too many: what may have been meant. */
@@ -218,9 +221,41 @@ static int refuse_operand(const struct parser *parser, const struct cmd_command 
         "offsets lag|offsets groups|offsets export|offsets reset|offsets delete", self->name);
     bool is_path = strchr(word, '/') != NULL || access(word, F_OK) == 0;
     const char *flag = is_path ? "-d" : is_about_groups && !is_given(parser, "-g") ? "-g" : "-t";
-    return is_flag(parser, flag) ? cmd_usage("%s: unexpected argument \"%s\"; did you mean %s %s?",
-                                             self->name, word, flag, word)
+    return is_flag(parser, flag) ? cmd_usage("%s: unexpected argument \"%s\"; did you mean %s?",
+                                             self->name, word, KRC_SHELL(flag, word))
                                  : cmd_usage("%s: unexpected argument \"%s\"", self->name, word);
+}
+
+/* Returns whether a word begins with the name of a secret, which ends at "=", ":" or a blank. */
+static bool names_secret(const char *word)
+{
+    char setting[128];
+    snprintf(setting, sizeof setting, "%.*s=x", (int)strcspn(word, "=: "), word);
+    return strpbrk(setting, "._") != NULL && krc_has_secret(setting);
+}
+
+static bool may_be_secret(const char *word)
+{
+    const char *at = strrchr(word, '@'); /* as in USER:PASSWORD@HOST */
+    return names_secret(word) || krc_has_secret(word) ||
+           (at != NULL && strcspn(word, ":") < (size_t)(at - word));
+}
+
+/* Returns the first word after the setting of a secret, unless it is a flag.  If quotes were
+ * forgotten, that word is a part of the secret.  Call it before getopt reorders the words. */
+static const char *word_after_secret(int argc, char **argv)
+{
+    for (int i = 2; i < argc; i++)
+        if (argv[i][0] != '-' && names_secret(argv[i - 1]))
+            return argv[i];
+    return NULL;
+}
+
+static int refuse_secret(const struct cmd_command *self)
+{
+    return cmd_usage("%s: unexpected argument, which may contain a secret: give a property as -X "
+                     "NAME=VALUE, and put quotes around a value with blanks",
+                     self->name);
 }
 
 /* Messages about the flags before --log-format have that format, too. */
@@ -240,7 +275,7 @@ int cmd_parse(const struct cmd_command *self, void *arguments, int argc, char **
     int option, status = CMD_DONE;
     begin(&parser, self, arguments);
     cmd_set_json_log(wants_json_log(argc, argv));
-    const char *from = value_of_from(&parser, argc, argv);
+    const char *from = value_of_from(&parser, argc, argv), *rest = word_after_secret(argc, argv);
     while (status == CMD_DONE &&
            (option = getopt_long(argc, argv, parser.letters, parser.options, NULL)) != -1) {
         if (option == '?' && from != NULL)
@@ -260,6 +295,10 @@ int cmd_parse(const struct cmd_command *self, void *arguments, int argc, char **
     }
     if (status != CMD_DONE || optind == argc)
         return status;
+    int first_surplus = optind + (self->operand != 0);
+    for (int i = optind; i < argc && first_surplus < argc; i++)
+        if (argv[i] == rest || may_be_secret(argv[i]))
+            return refuse_secret(self);
     if (self->operand != 0)
         *(const char **)((char *)arguments + self->operand) = argv[optind++];
     for (int i = 1; optind < argc && i < optind; i++)

@@ -11,6 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/secrets.h"
 #include "util/json_writer.h"
 #include "cmd/common/library.h"
 #include "cmd/common/times.h"
@@ -48,14 +49,22 @@ bool cmd_log_is_json(void)
     return is_json;
 }
 
-/* The formatted text, escaped for a terminal; the caller frees it. NULL: out of memory. */
+/* The formatted text, without secrets and escaped for a terminal.  The caller frees it.  NULL: out
+ * of memory. */
 KRC_PRINTF(1, 0)
 static char *printable(const char *format, va_list args)
 {
-    char *text = NULL, *copy = NULL;
+    char *text = NULL;
     if (vasprintf(&text, format, args) < 0)
         return NULL;
-    copy = krc_printable_copy(text, strlen(text));
+    size_t size = 2 * strlen(text) + sizeof KRC_HIDDEN; /* a secret may be shorter than that mark */
+    char *message = malloc(size);
+    if (message != NULL) {
+        memcpy(message, text, strlen(text) + 1);
+        krc_hide_secrets(message, size);
+    }
+    char *copy = message == NULL ? NULL : krc_printable_copy(message, strlen(message));
+    free(message);
     free(text);
     return copy;
 }

@@ -12,6 +12,7 @@
 #endif
 #include <unistd.h>
 
+#include "base/secrets.h"
 #include "cmd/common/library.h"
 #include "cmd/common/report.h"
 #include "cmd/common/trace.h"
@@ -52,7 +53,7 @@ static int list_properties(void)
 static bool is_secret(const krc_config *config, const char *name)
 {
     const char *now = krc_config_get(config, name);
-    return now != NULL && strcmp(now, "[hidden]") == 0;
+    return now != NULL && strcmp(now, KRC_HIDDEN) == 0;
 }
 
 /* Hides a secret from other users who list processes. */

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/buffer.h"
+#include "base/secrets.h"
 #include "base/text.h"
 #include "base/utf8.h"
 #include "consumer/config/aliases.h"
@@ -43,7 +44,7 @@ static int set_value(krc_config *config, const char *name, const char *value,
     if (rc >= 0)
         rc = krc_config_assign(config, name, (const char *)resolved.data, error);
     const char *shown = rc < 0 ? NULL : krc_config_get(config, name);
-    listener->follows_secret = shown != NULL && strcmp(shown, "[hidden]") == 0 &&
+    listener->follows_secret = shown != NULL && strcmp(shown, KRC_HIDDEN) == 0 &&
                                !is_elsewhere(value) && strstr(name, "ssl.key.location") == NULL &&
                                strcmp(value, (const char *)resolved.data) == 0;
     listener->saw_secret |= listener->follows_secret;

@@ -81,6 +81,10 @@ int krc_parse_servers(const char *text, krc_server_fn *each, void *arg, krc_erro
 {
     static const char between[] = ", \t\r\n";
     struct entry entry = {.text = text + strspn(text, between)};
+    if (strchr(text, '@') != NULL)
+        return krc_fail(error, KRC_E_INVALID,
+                        "bootstrap.servers must not contain credentials: use HOST:PORT, and set "
+                        "sasl.username and sasl.password");
     if (*text != '\0' && *entry.text == '\0')
         return krc_fail(error, KRC_E_INVALID, "bootstrap.servers: no broker in \"%s\"", text);
     for (; *entry.text != '\0'; entry.text += strspn(entry.text, between)) {

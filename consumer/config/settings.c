@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/secrets.h"
 #include "base/system.h"
 #include "consumer/config/aliases.h"
 #include "consumer/config/properties.h"
@@ -66,6 +67,40 @@ static int set_foreign(krc_config *config, const char *name, const char *value, 
     return KRC_OK;
 }
 
+static bool sets_secret(const char *value, const char *name)
+{
+    const char *at = strstr(value, name);
+    return at != NULL && strspn(at + strlen(name), "=: \t") > 0 &&
+           krc_property_table[krc_property_find(name)].parse == krc_value_secret;
+}
+
+/* Returns the name of a secret property that `value` seems to set, or NULL. */
+static const char *secret_set_in(const char *value)
+{
+    for (size_t i = 0; i < krc_property_count; i++)
+        if (sets_secret(value, krc_property_table[i].name))
+            return krc_property_table[i].name;
+    for (struct krc_alias alias = {0}; krc_alias_next(&alias);)
+        if (sets_secret(value, alias.name))
+            return alias.name;
+    return NULL;
+}
+
+/* Otherwise the secret would become part of a name, which brokers, stores and metrics show. */
+static int check_joined_lines(const struct krc_property_row *row, const char *value,
+                              krc_error *error)
+{
+    bool is_free_text = row->parse == krc_value_secret || strcmp(row->name, "record.filter") == 0 ||
+                        strcmp(row->name, "sasl.oauthbearer.token.command") == 0;
+    const char *secret = is_free_text ? NULL : secret_set_in(value);
+    if (secret == NULL)
+        return KRC_OK;
+    return krc_fail(error, KRC_E_INVALID,
+                    "the value of %s contains the property %s: set each property separately, or on "
+                    "a line of its own",
+                    row->name, secret);
+}
+
 static int set_by_name(krc_config *config, const char *name, const char *value, krc_error *error)
 {
     if (krc_names_iam_handler(name, value))
@@ -77,6 +112,7 @@ static int set_by_name(krc_config *config, const char *name, const char *value, 
     struct krc_setting *setting = &config->settings[i];
     struct krc_alias alias = krc_alias_find(name);
     char room[KRC_ALIAS_ROOM];
+    KRC_TRY(check_joined_lines(row, value, error));
     value = own_word(row, krc_alias_value(alias, value, room));
     if (alias.name == NULL && krc_alias_overrides(setting->alias))
         return KRC_OK;
@@ -121,9 +157,12 @@ int krc_config_assign(krc_config *config, const char *name, const char *value, k
 /* Returns whether a property's value is a secret, which includes a URL with a password. */
 static bool is_secret(const krc_config *config, size_t i)
 {
-    const char *url = strstr(config->settings[i].text, "://");
-    return krc_property_table[i].parse == krc_value_secret ||
-           (krc_property_table[i].parse == NULL && url != NULL && strchr(url, '@') != NULL);
+    const struct krc_property_row *row = &krc_property_table[i];
+    const char *text = config->settings[i].text, *url = strstr(text, "://");
+    if (strstr(row->name, ".url") != NULL || strstr(row->name, ".proxy.") != NULL)
+        return strchr(text, '@') != NULL || krc_has_secret(text);
+    return row->parse == krc_value_secret ||
+           (row->parse == NULL && url != NULL && strchr(url, '@') != NULL);
 }
 
 const char *krc_config_get(const krc_config *config, const char *name)
@@ -133,7 +172,7 @@ const char *krc_config_get(const krc_config *config, const char *name)
     size_t i = krc_property_find(own);
     if (config == NULL || i == krc_property_count || config->settings[i].text[0] == '\0')
         return NULL;
-    return is_secret(config, i) ? "[hidden]" : config->settings[i].text;
+    return is_secret(config, i) ? KRC_HIDDEN : config->settings[i].text;
 }
 
 const char *krc_config_text(const krc_config *config, const char *name)

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/secrets.h"
 #include "base/vec.h"
 
 const char *krc_row_text(const struct krc_property_row *row, enum krc_row_text which)
@@ -183,7 +184,7 @@ int krc_value_token_url(krc_config *config, const struct krc_property_row *row, 
     bool is_good = *value == '\0';
     for (size_t i = 0; i < sizeof begins / sizeof *begins; i++)
         is_good |= strncmp(value, begins[i], strlen(begins[i])) == 0;
-    return is_good ? KRC_OK : refuse(row, strchr(value, '@') ? "[hidden]" : value, error);
+    return is_good ? KRC_OK : refuse(row, strchr(value, '@') ? KRC_HIDDEN : value, error);
 }
 
 /* ---- Numbers ------------------------------------------------------------------------------- */

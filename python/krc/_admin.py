@@ -11,7 +11,7 @@ from ._admin_lists import (AnyOffsets, Offsets, Rows, Transactions, Translation,
                            list_of, new_list)
 from ._admin_native import lib
 from ._admin_types import AdminProgress, Change, Committed, Comparison, Group, Lag, Restored
-from ._calls import Config, Path, Properties, call, integer, partition_of, whole
+from ._calls import Config, Path, Properties, call, integer, partition_of, shown, whole
 from ._findings import Finding, Findings, finding_of
 from ._handle import Handle, Self, exclusive
 from ._types import EARLIEST, LATEST, STORED
@@ -466,7 +466,7 @@ def topic_pairs(names: Mapping[str, str] | None) -> list[str]:
         return []
     if not isinstance(names, Mapping) or not all(
             isinstance(name, str) for name in (*names, *names.values())):
-        raise TypeError(f"map_topic must be {{source name: target name}}, not {names!r}")
+        raise TypeError(f"map_topic must be {{source name: target name}}, not {shown(names)}")
     return [f"{old}={new}" for old, new in names.items()]
 
 

@@ -14,7 +14,7 @@ from ._admin_native import lib
 from ._admin_types import (AdminProgress, Change, ChangeStatus, Committed, Comparison, Group, Lag,
                            Member, Migration, OffsetRange, Restored, Transaction, TransactionalId,
                            TransactionState, Verdict)
-from ._calls import Path, call, exception_of, integer, partition_of, text, values_of
+from ._calls import Path, call, exception_of, integer, partition_of, shown, text, values_of
 from ._types import LogOffsets, Progress
 
 Selection = str | Iterable[str | tuple[str, int]]  # a topic stands for all its partitions
@@ -41,7 +41,7 @@ class Object(ctypes.c_void_p):
 def encoded(name: str) -> bytes:
     """Bytes that are not UTF-8 are surrogate escapes in Python, whatever the locale."""
     if not isinstance(name, str):
-        raise TypeError(f"expected a str, not {name!r}")
+        raise TypeError(f"expected a str, not {shown(name)}")
     return text(name.encode(errors="surrogateescape"))
 
 
@@ -51,7 +51,7 @@ def encoded_metadata(metadata: str) -> bytes:
 
 def uuid_of(topic_id: str) -> native.Uuid:
     if not re.fullmatch(r"[\w-]{22}", topic_id, re.ASCII):
-        raise errors.InvalidError(f"{topic_id!r} is not a topic id: "
+        raise errors.InvalidError(f"{shown(topic_id)} is not a topic id: "
                                   "a topic id has 22 base64 characters")
     return native.Uuid.from_buffer_copy(base64.urlsafe_b64decode(topic_id + "=="))
 

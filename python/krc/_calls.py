@@ -3,6 +3,7 @@ import ctypes
 import functools
 import logging
 import os
+import re
 import threading
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any
@@ -26,6 +27,13 @@ ERRORS = {kind.code: kind for kind in errors.Error.__subclasses__()}
 LEVELS = {2: logging.CRITICAL, 3: logging.ERROR, 4: logging.WARNING, 6: logging.INFO,
           7: logging.DEBUG}
 ROUTINE = (EventType.CAUGHT_UP, EventType.ASSIGNED, EventType.REVOKED)
+MAY_BE_SECRET = re.compile(r":.*@|password|pwd|secret|token|jaas|user\.info|private key", re.I)
+
+
+def shown(value: object) -> str:
+    """Quotes a wrong argument, unless it may be a misplaced URL or properties with a secret."""
+    quoted = repr(value)
+    return f"[hidden] ({type(value).__name__})" if MAY_BE_SECRET.search(quoted) else quoted
 
 
 # ---- Arguments: ctypes would silently cut strings at a NUL, and numbers to their low bits
@@ -69,7 +77,7 @@ def integer(value: int, bits: int = 64) -> int:
 def whole(value: Any, what: str) -> int:
     """Accepts the integers of NumPy, but no bool."""
     if isinstance(value, bool) or not hasattr(value, "__index__"):
-        raise TypeError(f"{what} must be an int, not {value!r}")
+        raise TypeError(f"{what} must be an int, not {shown(value)}")
     return int(value.__index__())
 
 
@@ -85,7 +93,7 @@ def partition_of(pair: object, expected: str) -> tuple[str, int]:
     match pair:
         case str(topic), partition:
             return topic, whole(partition, "a partition")
-    raise TypeError(f"{pair!r} is not a pair of topic and partition: pass {expected}")
+    raise TypeError(f"{shown(pair)} is not a pair of topic and partition: pass {expected}")
 
 
 def topic_names(topics: Iterable[object]) -> tuple[str, ...]:
@@ -96,7 +104,7 @@ def topic_names(topics: Iterable[object]) -> tuple[str, ...]:
         elif isinstance(topic, Iterable):
             names += topic_names(topic)
         else:
-            raise TypeError(f"a topic must be a str, not {topic!r}")
+            raise TypeError(f"a topic must be a str, not {shown(topic)}")
     return tuple(dict.fromkeys(names))
 
 

@@ -15,7 +15,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING
 
 from . import errors
-from ._calls import ERRORS, Config, Worker, call, text
+from ._calls import ERRORS, Config, Worker, call, shown, text
 from ._freeing import when_freed
 from ._lists import DecoderBase, Record, prepare_decoding
 from ._native import lib
@@ -142,7 +142,7 @@ def chosen_type(config: Config, field: str, type: object) -> str:
     if type is None:
         type = os.fsdecode(lib.krc_config_get(config.pointer, text(f"decode.{field}")))
     if not isinstance(type, str):
-        raise TypeError(f'the type must be a str such as "avro" or "json", not {type!r}')
+        raise TypeError(f'the type must be a str such as "avro" or "json", not {shown(type)}')
     if type == "bytes":
         raise errors.StateError(
             f'the {field}s have no type to decode: set the property "decode.{field}", or pass a '

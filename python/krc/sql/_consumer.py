@@ -21,6 +21,7 @@ from .. import (
     errors,
 )
 from .. import Consumer as KafkaConsumer
+from .._calls import shown
 from ._bad_records import Handler, OnBad
 from ._ending import Ending
 from ._failures import WrongFunction
@@ -105,7 +106,7 @@ class Consumer(Generic[Connection]):
             )
         if group_offsets not in (None, "follow", "ignore"):
             raise errors.InvalidError(
-                f'group_offsets must be "follow" or "ignore", not {group_offsets!r}'
+                f'group_offsets must be "follow" or "ignore", not {shown(group_offsets)}'
             )
         self.__group_offsets = group_offsets
         self.__connect, self.__on_event, self.__stats = connect, on_event, stats
@@ -303,7 +304,7 @@ def flattened(names: Iterable[object]) -> list[str]:
         elif isinstance(name, Iterable):
             found += flattened(name)
         else:
-            raise TypeError(f"a topic must be a str, not {name!r}")
+            raise TypeError(f"a topic must be a str, not {shown(name)}")
     return found
 
 

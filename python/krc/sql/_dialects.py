@@ -11,6 +11,7 @@ from collections.abc import Callable, Mapping
 from typing import NamedTuple
 
 from .. import errors
+from .._calls import shown
 
 FORMAT_VERSION = 1
 
@@ -222,6 +223,7 @@ def schema(dialect: str) -> str:
     """
     if dialect not in DIALECTS:
         raise errors.InvalidError(
-            f'there is no dialect {dialect!r}: pass "sqlite", "postgresql", "mariadb" or "mysql8"'
+            f'there is no dialect {shown(dialect)}: '
+            'pass "sqlite", "postgresql", "mariadb" or "mysql8"'
         )
     return "\n".join(f"{table.format_map(DIALECTS[dialect].words)};" for table in TABLES.values())

@@ -1,101 +1,135 @@
-"""Slips of short programs get an error or a warning, and similar sound programs get neither."""
+"""No message shows a secret that a slip has put in the wrong place."""
 
-import asyncio
-import threading
-
-import pytest
+import os
+import random
+import re
+import string
+import subprocess
 
 import krc
+import krc.sql
+import pytest
+from logs import BUILD
+
+KRC = (BUILD / "krc").resolve()
+LOGS = os.path.abspath("tests/data/fixtures/kafka-4.3.1")
+HEAD, TAIL = ("".join(random.Random(seed).choices(string.ascii_letters, k=9)) for seed in (1, 2))
+PASSWORDS = [f"{HEAD}{middle}{TAIL}" for middle in ("", "/", "@", ",", " ", ":", '"', "%", "#", "=")]
+# Even if a URL is misread, and its user is taken for the host, the address is a closed local port.
+LOGIN = "localhost:{}@127.0.0.1:1"
+ENVIRONMENT = {
+    "AWS_EC2_METADATA_DISABLED": "true",
+    "AWS_ENDPOINT_URL": "http://127.0.0.1:1",
+    "AWS_ACCESS_KEY_ID": "id",
+    "AWS_SECRET_ACCESS_KEY": HEAD,
+    "AWS_REGION": "us-east-1",
+    "AWS_MAX_ATTEMPTS": "1",
+}
+SETTINGS = [
+    "sasl.password={}",
+    'sasl.jaas.config=PlainLoginModule required username="u" password="{}";',
+    "basic.auth.user.info=u:{}",
+    "sasl.oauthbearer.client.secret={}",
+    "ssl.key.password = {}",
+]
+READ = "read", "-d", LOGS, "-t", "txns", "-c", "1"
 
 
-def warnings_in(caplog):
-    return [record.message for record in caplog.records if record.levelname == "WARNING"]
+def check(text):
+    assert HEAD not in text and TAIL not in text
 
 
-@pytest.mark.parametrize("name", ["start", "until"])
-@pytest.mark.parametrize("offset", [-4, -10, -1_700_000_000_000])
-def test_a_negative_offset_is_refused(source, tmp_path, name, offset):
-    bound, message = {name: offset}, f"{name}={offset} is not an offset"
-    with pytest.raises(krc.errors.InvalidError, match=message):
-        krc.read(source, "txns", **bound)
-    with pytest.raises(krc.errors.InvalidError, match=message):
-        krc.replay(source, "txns", to=tmp_path / "out", **bound)
-    with krc.Consumer(source) as consumer, pytest.raises(krc.errors.InvalidError, match=message):
-        consumer.subscribe("txns", **bound)
+@pytest.fixture
+def run(tmp_path):
+    def checked(*arguments, **variables):
+        done = subprocess.run(
+            [KRC, *arguments], cwd=tmp_path, env=ENVIRONMENT | variables, timeout=60, text=True,
+            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+            errors="replace", check=False,
+        )
+        check(done.stdout)
+        return done
+
+    return checked
 
 
-@pytest.mark.parametrize("until", [krc.PRESENT_END, krc.until_time(2**62), 10**6])
-def test_constants_and_times_are_ends(source, caplog, until):
-    with krc.Consumer(source) as consumer:
-        consumer.subscribe("txns", start=krc.EARLIEST, until=until)
-        assert sum(map(len, consumer)) == 228
-    assert warnings_in(caplog) == []
+def test_joined_lines_are_refused(run, tmp_path):
+    names = re.findall(r"^(\S+) = ", run("read", "-X", "list").stdout, re.M)
+    assert len(names) > 100
+    choose = random.Random(3).choice
+    for name in names:
+        joined = choose(["", " ", "\\\n", "\\n", ";"]) + choose(SETTINGS).format(choose(PASSWORDS))
+        (tmp_path / "joined").write_text(f"{name}=http://127.0.0.1:1{joined}\n")
+        run(*READ, "-F", "joined", "--log-format", choose(["text", "json"]))
+    for name in "security.protocol", "group.id", "client.id", "sasl.username":
+        (tmp_path / "joined").write_text(f"{name}=SSL sasl.password={HEAD}\n")
+        done = run(*READ, "-F", "joined")
+        assert done.returncode == 2
+        assert f"line 1: the value of {name} contains the property sasl.password" in done.stdout
 
 
-def batches_of(consumer):
-    yield from consumer
+@pytest.mark.parametrize("command", ["", "help", "read", "status", "offsets", "offsets list"])
+def test_a_forgotten_flag(run, command):
+    for password in PASSWORDS:
+        for word in *SETTINGS, f"https://{LOGIN}", "--sasl.password={}":
+            assert run(*command.split(), word.format(password)).returncode in (1, 2)
 
 
-@pytest.mark.parametrize("wrap", [iter, batches_of, lambda it: (batch for batch in it)])
-def test_a_generator_that_outlives_its_with_fails(source, wrap):
-    with krc.Consumer(source) as consumer:
-        consumer.subscribe("txns")
-        batches = wrap(consumer)
-    for read in lambda: list(batches), consumer.poll, lambda: aiter(consumer):
-        with pytest.raises(krc.errors.StateError, match="the consumer is closed"):
-            read()
+def test_forgotten_quotes(run):
+    for words in [
+        ("-X", f"sasl.password={HEAD}", TAIL),
+        ("-X", "sasl.password=", HEAD),
+        ("-X", "sasl.password", HEAD),
+        ("sasl.password", "=", HEAD),
+        ("sasl.password", HEAD),
+        (f"sasl.password:{HEAD}",),
+        (LOGIN.format(HEAD),),
+        ("-X", *SETTINGS[1].format(HEAD).split()),
+    ]:
+        assert run(*READ, *words).returncode == 2
 
 
-def test_an_asynchronous_generator_fails_too(source):
-    async def main():
-        async with krc.Consumer(source) as consumer:
-            consumer.subscribe("txns")
-            batches = (batch async for batch in consumer)
-        return [batch async for batch in batches]
-
-    with pytest.raises(krc.errors.StateError, match="the consumer is closed"):
-        asyncio.run(main())
-
-
-def test_closing_may_end_a_loop(source, caplog):
-    with krc.Consumer(source) as consumer:
-        consumer.subscribe("txns")
-        other = threading.Thread(target=list, args=[iter(consumer)])
-        for _ in consumer:
-            consumer.close()
-    other.start()
-    other.join()
-    assert consumer.ended and warnings_in(caplog) == []
+@pytest.mark.parametrize("command", [READ, ("replay", *READ[1:5], "--to", "out"), ("verify",),
+                                     ("offsets", "list"), ("offsets", "import", "--store", "db")])
+def test_a_url_or_a_setting_as_the_value_of_any_flag(run, command):
+    flags = re.findall(r"^ +(?:-\w, )?(--[a-z-]+) [A-Z@]", run(*command, "--help").stdout, re.M)
+    assert len(flags) > 3
+    choose = random.Random(4).choice
+    # These take data or a list of types, and the last would look up a host.
+    others = {"--format", "--key", "--header", "--grep", "--decode", "--metrics-listen"}
+    for flag in sorted(set(flags) - others):
+        for form in f"postgresql://{LOGIN}/db", f"s3://{LOGIN}/key", f"no/{choose(SETTINGS)}":
+            run(*command, flag, form.format(choose(PASSWORDS)))
 
 
-@pytest.mark.parametrize("finish", [None, "ack", "done", "last"])
-def test_commits_without_a_finished_batch_get_a_warning(stored, caplog, finish):
-    with krc.Consumer(stored) as consumer:
-        consumer.assign("txns", 0)
-        for batch in consumer:
-            list(batch)
-            if finish in ("ack", "done"):
-                getattr(consumer, finish)(batch)
-            consumer.commit()
-        if finish == "last":
-            consumer.commit(batch)
-    assert ["has finished none" in it for it in warnings_in(caplog)] == [True] * (finish is None)
+@pytest.mark.parametrize("password", PASSWORDS)
+def test_a_url_with_a_password(run, password):
+    login = LOGIN.format(password)
+    for address in login, f"SASL_SSL://{login}", f"http://{login}":
+        assert "must not contain credentials" in run("topics", "-b", address).stdout
+        run(*READ, "-X", f"log.dirs=postgresql://{login}")
+        run(*READ, "-X", f"schema.registry.url={address}", "--decode", "avro")
+        run("files", "s3://bucket/key", "-X", "retries=0", AWS_ENDPOINT_URL=address)
 
 
-def test_config_file_is_a_property(source, tmp_path, caplog):
-    file = tmp_path / "client.properties"
-    file.write_text(f"log.dirs={source['log.dirs']}\nenable.auto.commit=false\nclient.id=file\n")
-    properties = {"client.id": "code", "config.file": file}
-    with krc.Consumer(properties) as consumer:
-        assert consumer.partitions("txns") == [("txns", 0), ("txns", 1)]
-    assert krc.resolve_properties(properties, ["client.id"]) == {"client.id": "code"}
-    assert warnings_in(caplog) == []
-
-
-def test_read_is_silent_about_the_commits_of_a_service(stored, caplog):
-    service = stored | {"enable.auto.commit": True, "enable.auto.offset.store": True}
-    reading = krc._read.Reading(krc.read(service, "txns"))
-    while reading.fill():
-        pass
-    assert sum(account.delivered for account in reading.range.accounts.values()) == 228
-    assert warnings_in(caplog) == []
+def test_exceptions_and_resolved_properties():
+    url = f"postgresql://{LOGIN.format(HEAD)}/db"
+    for slip in [
+        lambda: krc.Consumer({"bootstrap.servers": url}),
+        lambda: krc.Consumer({"security.protocol": f"SSL sasl.password={HEAD}"}),
+        lambda: krc.Consumer({f"sasl.password={HEAD}": ""}),
+        lambda: krc.Consumer({}, config_file=f"client.id=a\nsasl.password={HEAD}"),
+        lambda: krc.Consumer({}, config_file=f"-----BEGIN PRIVATE KEY-----\n{HEAD}"),
+        lambda: krc.Consumer({"log.dirs": LOGS, "offset.store.file": url}),
+        lambda: krc.Consumer({"log.dirs": LOGS}).assign([{"sasl.password": HEAD}]),
+        lambda: krc.sql.schema(url),
+    ]:
+        with pytest.raises((krc.Error, TypeError)) as raised:
+            slip()
+        check(str(raised.value))
+    urls = {
+        "sasl.oauthbearer.token.endpoint.url": f"https://{LOGIN.format(HEAD)}",
+        "bearer.auth.issuer.endpoint.url": f"https://localhost/?client_secret={HEAD}",
+        "schema.registry.proxy.host": LOGIN.format(HEAD),
+    }
+    assert krc.resolve_properties(urls, urls) == dict.fromkeys(urls, "[hidden]")

@@ -111,8 +111,8 @@ static int check(const char *url, bool has_secret, krc_error *error)
         return KRC_OK;
     if (has_secret)
         return krc_fail(error, KRC_E_INVALID,
-                        "invalid schema.registry.url with credentials: write "
-                        "https://USER:PASSWORD@HOST, with %%XX for special characters, or set "
+                        "invalid schema.registry.url with credentials: after https://, write "
+                        "USER:PASSWORD@HOST, with %%XX for special characters, or set "
                         "basic.auth.user.info");
     if (has_host(url))
         return krc_fail(error, KRC_E_INVALID, "schema.registry.url must not have ? or #");
