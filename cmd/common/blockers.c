@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/shell.h"
 #include "cmd/common/admin.h"
 #include "cmd/common/times.h"
 #include "cmd/common/verdict.h"
@@ -90,7 +91,7 @@ static bool is_first_part(const krc_transaction_list *open, const struct krc_tra
 /* ---- The parts of the sentence --------------------------------------------------------------- */
 
 struct phrase {
-    char text[400];
+    char text[1400];
 };
 
 static struct phrase phrase(const char *format, ...) KRC_PRINTF(1, 2);
@@ -179,15 +180,17 @@ static struct phrase next_step(const struct cmd_source *source, const struct krc
     const char *servers = krc_config_get(source->config, "bootstrap.servers");
     struct phrase server = phrase("%.*s", (int)strcspn(servers, ", "), servers);
     if (t->state == KRC_TRANSACTION_HANGING)
-        return phrase("to plan its end, run: krc txns abort -b %s -t %s:%" PRId32, server.text,
-                      t->topic, t->partition);
+        return phrase("to plan its end, run: krc txns abort %s %s:%" PRId32,
+                      KRC_SHELL("-b", server.text), KRC_SHELL("-t", t->topic), t->partition);
     if (!is_txns)
-        return phrase("to see how to end it, run: krc txns -b %s -t %s", server.text, t->topic);
-    if (t->id == NULL || strchr(t->id->name, '\'') != NULL)
+        return phrase("to see how to end it, run: krc txns %s %s", KRC_SHELL("-b", server.text),
+                      KRC_SHELL("-t", t->topic));
+    if (t->id == NULL)
         return phrase("to abort it now, restart its producer");
     return phrase("to abort it now, restart its producer, or run: kafka-transactions.sh "
-                  "--bootstrap-server %s forceTerminateTransaction --transactionalId '%s'",
-                  server.text, t->id->name);
+                  "%s forceTerminateTransaction %s",
+                  KRC_SHELL("--bootstrap-server", server.text),
+                  KRC_SHELL("--transactionalId", t->id->name));
 }
 
 void cmd_explain_blockers(const struct cmd_source *source, const krc_transaction_list *open,

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/shell.h"
 #include "cmd/common/report.h"
 #include "cmd/common/times.h"
 #include "cmd/common/verdict.h"
@@ -95,14 +96,15 @@ static bool translate_range(const char *text, const char *colon, char *advice, s
         return false;
     if (until.kind == CMD_TIME && until.number < 100) /* the minutes or seconds of a wrong time */
         return false;
-    snprintf(advice, size, "for a range, use -o %s --until %s", has_start ? start : "earliest",
-             until.is_relative ? "@TIME" : end);
+    snprintf(advice, size, "for a range, use %s %s",
+             KRC_SHELL("-o", has_start ? start : "earliest"),
+             KRC_SHELL("--until", until.is_relative ? "@TIME" : end));
     return true;
 }
 
 int cmd_refuse_from(const char *typed, const char *text)
 {
-    char range[140];
+    char range[sizeof(struct krc_shell_text[2]) + 40];
     const char *advice =
         "use stored, earliest, latest, N, -N, @MS, @YYYY-MM-DD[Thh:mm:ss], @now or @-10m";
     if (strcmp(text, "json") == 0 || strcmp(text, "yaml") == 0)

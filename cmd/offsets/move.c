@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/shell.h"
 #include "cmd/common/report.h"
 #include "cmd/common/verdict.h"
 #include "cmd/offsets/offsets.h"
@@ -142,9 +143,9 @@ static void report_imported(const krc_plan *plan)
             t.moved + t.created == 0 ? "; nothing has changed" : effect);
     if (t.moved == 1)
         cmd_log(&line,
-                "to undo it, run krc offsets reset with -g %s -t %s:%" PRId32
-                " --to-offset %" PRId64 " --execute",
-                c->group, c->topic, c->partition, c->old_offset);
+                "to undo it, run krc offsets reset with %s %s:%" PRId32 " --to-offset %" PRId64
+                " --execute",
+                KRC_SHELL("-g", c->group), KRC_SHELL("-t", c->topic), c->partition, c->old_offset);
     else if (t.moved > 1)
         cmd_log(&line, "to undo it, import the table again without its column NEW-OFFSET");
     if (t.created > 0)

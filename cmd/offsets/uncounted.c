@@ -5,6 +5,7 @@
  */
 #include <string.h>
 
+#include "base/shell.h"
 #include "cmd/common/verdict.h"
 #include "cmd/offsets/offsets.h"
 
@@ -79,8 +80,9 @@ void offsets_report_unreset(const struct offsets_options *options, krc_admin *ad
     if (l.first != NULL) {
         snprintf(text, sizeof text,
                  "the reset leaves out %zu partition%s in which group \"%s\" has no committed "
-                 "offset, first in topic %s; to reset all partitions of that topic, add -t %s",
-                 l.count, l.count == 1 ? "" : "s", l.first->group, l.first->topic, l.first->topic);
+                 "offset, first in topic %s; to reset all partitions of that topic, add %s",
+                 l.count, l.count == 1 ? "" : "s", l.first->group, l.first->topic,
+                 KRC_SHELL("-t", l.first->topic));
         if (options->execute)
             CMD_FIND(WARNING, KRC_IN_GROUP(l.first->group), "%s", text);
         else /* a plan shows exactly what would be reset */

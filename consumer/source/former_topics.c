@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "base/shell.h"
 #include "kafka/cluster/cluster.h"
 
 /* A pattern cannot exclude a name, so this one lists the other topics.  Returns false if there are none,
@@ -32,7 +33,7 @@ int krc_doubt_former_topic(struct krc_ending *end, const char *name, krc_pattern
 {
     struct krc_metadata *metadata = &end->cluster->metadata;
     struct krc_topic *topic = krc_topic_find(metadata, krc_bytes_of(name));
-    char others[280], text[512];
+    char others[280], text[700];
     if ((topic != NULL && (topic->is_known || krc_has_asked_about(end, topic))) ||
         !krc_pattern_matches(pattern, name))
         return KRC_OK;
@@ -42,7 +43,7 @@ int krc_doubt_former_topic(struct krc_ending *end, const char *name, krc_pattern
     snprintf(text, sizeof text,
              "an earlier run has read this topic, but the cluster now denies it: grant Read on it; "
              "if it has been deleted, use a pattern that does not match it%s%s",
-             has_example ? ", such as " : "", has_example ? others : "");
+             has_example ? ", such as " : "", has_example ? KRC_SHELL(NULL, others) : "");
     krc_doubt_unlisted(end, topic, text);
     return KRC_OK;
 }

@@ -141,6 +141,10 @@ struct saver {
     void (*free_decoder)(krc_decoder *decoder);
 };
 
+struct shell_text {
+    char text[320];
+};
+
 struct query {
     const char *sql;
     const struct saver_value *values;
@@ -165,6 +169,7 @@ static int64_t monotonic_ms(void);
 static void *resized(void *array, size_t count, size_t size);
 static char *copy_of(const char *text);
 static const char *property(const saver *s, const char *name, const char *otherwise);
+static struct shell_text shell_argument(const char *flag, const char *value);
 static void write_log(saver *s, enum krc_level level, const char *format, ...) KRC_PRINTF(3, 4);
 static void append_text(char *text, size_t size, const char *format, ...) KRC_PRINTF(3, 4);
 static void set_failure(saver *s, enum failure failure, const char *format, ...) KRC_PRINTF(3, 4);
@@ -846,8 +851,9 @@ static void check_topic(saver *s, const struct topic *t)
                     "the group has saved records of \"%s\", but the database has lost their rows "
                     "in krc_checkpoints: connect to the right database; or stop all members, and "
                     "continue at the group's offsets, which may repeat the last three seconds, "
-                    "after krc offsets reset -g '%s' -t %s --to-current --execute",
-                    t->name, s->group, t->name);
+                    "after krc offsets reset %s %s --to-current --execute",
+                    t->name, shell_argument("-g", s->group).text,
+                    shell_argument("-t", t->name).text);
 }
 
 /* Returns whether an operator has changed the offset, or cleared the text. */
@@ -1294,6 +1300,27 @@ static void remember_settings(saver *s)
     PQclear(result);
 }
 
+/* libpq's messages quote a string that it cannot parse, and the parts that it has misread. */
+static bool is_misread(const char *database)
+{
+    PQconninfoOption *options = PQconninfoParse(database, NULL);
+    bool result = options == NULL && strpbrk(database, "=@") != NULL;
+    for (const PQconninfoOption *o = options; o != NULL && o->keyword != NULL; o++)
+        if (o->val != NULL && strstr("host port dbname", o->keyword) != NULL)
+            result |= strchr(o->val, '@') != NULL;
+    PQconninfoFree(options);
+    return result;
+}
+
+static const char *connection_error(const saver *s)
+{
+    if (is_misread(s->options.database))
+        return "the connection string is invalid: begin a URL with postgresql://, and write the "
+               "special characters of its password as %XX; in a list of settings, put a password "
+               "in single quotes";
+    return PQerrorMessage(s->options.db);
+}
+
 void db_open(saver *s)
 {
     /* The string in "dbname" overrides the keywords before it. */
@@ -1309,7 +1336,7 @@ void db_open(saver *s)
     if (s->options.database == NULL)
         remember_settings(s);
     else if (PQstatus(s->options.db = PQconnectdbParams(names, values, true)) != CONNECTION_OK)
-        set_failure(s, FINAL, "cannot connect to PostgreSQL: %s", PQerrorMessage(s->options.db));
+        set_failure(s, FINAL, "cannot connect to PostgreSQL: %s", connection_error(s));
 }
 
 /* Returns -1 after a failure. */
@@ -2198,6 +2225,25 @@ static size_t printable_length(const unsigned char *c)
         code = code << 6 | (c[i] & 0x3fU);
     bool is_surrogate = code >= 0xd800 && code <= 0xdfff;
     return i == len && code >= lowest[len] && code <= 0x10ffff && !is_surrogate ? len : 0;
+}
+
+/* Quotes a short flag's value for a suggested command.  A value that a message cannot show exactly
+ * becomes <...>, which a shell refuses to run. */
+struct shell_text shell_argument(const char *flag, const char *value)
+{
+    struct shell_text out = {""};
+    append_text(out.text, sizeof out.text, "%s%s'", flag, *value == '-' ? "" : " ");
+    for (size_t len; *value != '\0'; value += len) {
+        len = printable_length((const unsigned char *)value);
+        if (len == 0 ||
+            strlen(out.text) + 6 > sizeof out.text) { /* an escape, a quote and the NUL */
+            snprintf(out.text, sizeof out.text, "%s <...>", flag);
+            return out;
+        }
+        append_text(out.text, sizeof out.text, *value == '\'' ? "'\\''" : "%.*s", (int)len, value);
+    }
+    append_text(out.text, sizeof out.text, "'");
+    return out;
 }
 
 /* A message may quote a bad record, and must still be fit for a log and for a column of text. */

@@ -127,8 +127,9 @@ static void check_topic(saver *s, const struct topic *t)
                     "the group has saved records of \"%s\", but the database has lost their rows "
                     "in krc_checkpoints: connect to the right database; or stop all members, and "
                     "continue at the group's offsets, which may repeat the last three seconds, "
-                    "after krc offsets reset -g '%s' -t %s --to-current --execute",
-                    t->name, s->group, t->name);
+                    "after krc offsets reset %s %s --to-current --execute",
+                    t->name, shell_argument("-g", s->group).text,
+                    shell_argument("-t", t->name).text);
 }
 
 /* Returns whether an operator has changed the offset, or cleared the text. */

@@ -354,6 +354,27 @@ static void remember_settings(saver *s)
     PQclear(result);
 }
 
+/* libpq's messages quote a string that it cannot parse, and the parts that it has misread. */
+static bool is_misread(const char *database)
+{
+    PQconninfoOption *options = PQconninfoParse(database, NULL);
+    bool result = options == NULL && strpbrk(database, "=@") != NULL;
+    for (const PQconninfoOption *o = options; o != NULL && o->keyword != NULL; o++)
+        if (o->val != NULL && strstr("host port dbname", o->keyword) != NULL)
+            result |= strchr(o->val, '@') != NULL;
+    PQconninfoFree(options);
+    return result;
+}
+
+static const char *connection_error(const saver *s)
+{
+    if (is_misread(s->options.database))
+        return "the connection string is invalid: begin a URL with postgresql://, and write the "
+               "special characters of its password as %XX; in a list of settings, put a password "
+               "in single quotes";
+    return PQerrorMessage(s->options.db);
+}
+
 void db_open(saver *s)
 {
     /* The string in "dbname" overrides the keywords before it. */
@@ -369,7 +390,7 @@ void db_open(saver *s)
     if (s->options.database == NULL)
         remember_settings(s);
     else if (PQstatus(s->options.db = PQconnectdbParams(names, values, true)) != CONNECTION_OK)
-        set_failure(s, FINAL, "cannot connect to PostgreSQL: %s", PQerrorMessage(s->options.db));
+        set_failure(s, FINAL, "cannot connect to PostgreSQL: %s", connection_error(s));
 }
 
 /* Returns -1 after a failure. */

@@ -135,6 +135,10 @@ struct saver {
     void (*free_decoder)(krc_decoder *decoder);
 };
 
+struct shell_text {
+    char text[320];
+};
+
 struct query {
     const char *sql;
     const struct saver_value *values;
@@ -159,6 +163,7 @@ extern int64_t monotonic_ms(void);
 extern void *resized(void *array, size_t count, size_t size);
 extern char *copy_of(const char *text);
 extern const char *property(const saver *s, const char *name, const char *otherwise);
+extern struct shell_text shell_argument(const char *flag, const char *value);
 extern void write_log(saver *s, enum krc_level level, const char *format, ...) KRC_PRINTF(3, 4);
 extern void append_text(char *text, size_t size, const char *format, ...) KRC_PRINTF(3, 4);
 extern void set_failure(saver *s, enum failure failure, const char *format, ...) KRC_PRINTF(3, 4);

@@ -47,6 +47,25 @@ static size_t printable_length(const unsigned char *c)
     return i == len && code >= lowest[len] && code <= 0x10ffff && !is_surrogate ? len : 0;
 }
 
+/* Quotes a short flag's value for a suggested command.  A value that a message cannot show exactly
+ * becomes <...>, which a shell refuses to run. */
+struct shell_text shell_argument(const char *flag, const char *value)
+{
+    struct shell_text out = {""};
+    append_text(out.text, sizeof out.text, "%s%s'", flag, *value == '-' ? "" : " ");
+    for (size_t len; *value != '\0'; value += len) {
+        len = printable_length((const unsigned char *)value);
+        if (len == 0 ||
+            strlen(out.text) + 6 > sizeof out.text) { /* an escape, a quote and the NUL */
+            snprintf(out.text, sizeof out.text, "%s <...>", flag);
+            return out;
+        }
+        append_text(out.text, sizeof out.text, *value == '\'' ? "'\\''" : "%.*s", (int)len, value);
+    }
+    append_text(out.text, sizeof out.text, "'");
+    return out;
+}
+
 /* A message may quote a bad record, and must still be fit for a log and for a column of text. */
 KRC_PRINTF(3, 0) static void format_line(char *line, size_t size, const char *format, va_list args)
 {

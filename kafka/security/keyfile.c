@@ -13,6 +13,7 @@
 
 #include "base/bytes.h"
 #include "base/files.h"
+#include "base/shell.h"
 
 /* ---- Files ---------------------------------------------------------------------------------- */
 
@@ -57,7 +58,7 @@ static int find_type(struct krc_keyfile *file, const char *path, const char *typ
         return krc_fail(error, KRC_E_UNSUPPORTED,
                         "%s is a JCEKS store; convert it with: keytool -importkeystore "
                         "-srckeystore %s -destkeystore %s.p12 -deststoretype PKCS12",
-                        file->name, path, path);
+                        file->name, KRC_SHELL(NULL, path), KRC_SHELL(NULL, path));
     if (magic == 0xfeedfeed)
         file->format = KRC_FILE_JKS;
     else if (strcmp(type, "PKCS12") == 0 ||

@@ -61,7 +61,8 @@ bool krc_suggested_add(struct krc_suggested *s, const char *group, const char *t
 static const char *suggest(const char *action, const struct krc_suggested *s, const char *target,
                            const char *more, char text[KRC_COMMAND_SIZE])
 {
-    snprintf(text, KRC_COMMAND_SIZE, "krc offsets %s -t %s:%s", action, s->topic, s->partitions);
+    snprintf(text, KRC_COMMAND_SIZE, "krc offsets %s %s:%s", action, KRC_SHELL("-t", s->topic),
+             s->partitions);
     append_flag(text, KRC_COMMAND_SIZE, "-g", s->group);
     append(text, KRC_COMMAND_SIZE, target);
     append(text, KRC_COMMAND_SIZE, more);

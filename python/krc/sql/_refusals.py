@@ -1,18 +1,23 @@
 """Says why a service does not continue, and names the safest cure."""
 
-import shlex
 from collections.abc import Callable
 
 from .. import errors
 from ._marks import identity_of
 from ._retries import NAMES_MAX
 from ._rules import Facts, Verdict
+from ._shell import argument
 
 ADDRESSES = "Add the brokers' addresses to each command"
 
 
+def selection(group: str, topic: str) -> str:
+    return f"{argument('-g', group)} {argument('-t', topic)}"
+
+
 def renaming(facts: Facts, old_name: str) -> str:
-    return f" --map-topic {old_name}={facts.topic}" if old_name != facts.topic else ""
+    mapping = argument("--map-topic", f"{old_name}={facts.topic}")
+    return f" {mapping}" if old_name != facts.topic else ""
 
 
 def translation(facts: Facts, old_name: str) -> str:
@@ -28,8 +33,8 @@ def migration(facts: Facts, old_name: str, group: str) -> str:
     """Only the rows say what is saved, so --force may overwrite whatever the group has here."""
     return (
         "stop all members and MirrorMaker's sync of offsets, and run krc offsets migrate "
-        f"-g {group} -t {old_name}{renaming(facts, old_name)} --force --execute from that cluster "
-        "to this one"
+        f"{selection(group, old_name)}{renaming(facts, old_name)} --force --execute from that "
+        "cluster to this one"
     )
 
 
@@ -76,13 +81,13 @@ def not_moved(facts: Facts, _partition: int, group: str) -> str:
         f'it has no rows in krc_checkpoints, but another cluster\'s topic "{original}" has, and a '
         "copy's records would be saved again or skipped; for a cutover, "
         f"{migration(facts, original, group)}. Only if this topic is no copy, run krc offsets "
-        f"reset -g {group} -t {facts.topic} --to-earliest --execute"
+        f"reset {selection(group, facts.topic)} --to-earliest --execute"
         f"{carried_on if facts.offsets else ''}. {last_resort(facts, original)}"
     )
 
 
 def rows_lost(facts: Facts, _partition: int, group: str) -> str:
-    which = f"-g {group} -t {facts.topic}"
+    which = selection(group, facts.topic)
     return (
         "the group has saved its records with krc.sql, but the database has lost the topic's rows "
         "in krc_checkpoints; connect to the right database, or restore the rows. "
@@ -100,7 +105,7 @@ def other_client(facts: Facts, partition: int, group: str) -> str:
         f"{partition}, but the row in krc_checkpoints is at {facts.rows[partition].next_offset}; "
         "if that client has saved the records in between, as in a rolling deploy, pass "
         'group_offsets="follow" to krc.sql.Consumer until the deploy is over. If it has saved '
-        f"nothing, stop all members, and run krc offsets delete -g {group} -t {facts.topic} "
+        f"nothing, stop all members, and run krc offsets delete {selection(group, facts.topic)} "
         '--execute; or pass group_offsets="ignore"'
     )
 
@@ -126,7 +131,7 @@ REASONS: dict[Verdict, Callable[[Facts, int, str], str]] = {
 
 
 def refusal(verdict: Verdict, facts: Facts, partition: int, group: str) -> errors.Error:
-    reason = REASONS[verdict](facts, partition, shlex.quote(group))
+    reason = REASONS[verdict](facts, partition, group)
     return errors.MismatchError(
         f'group "{group}" cannot continue in "{facts.topic}": {reason}. {ADDRESSES}'
     )
@@ -137,7 +142,7 @@ def other_cluster(facts: Facts, partition: int, group: str) -> str:
         f"{facts.topic}-{partition}: the checkpoint is from cluster "
         f'"{identity_of(facts.rows[partition]).cluster_id}", and this is cluster '
         f'"{facts.here.cluster_id}", where its offset could skip or repeat records; if the topic '
-        f"was copied, {migration(facts, facts.topic, shlex.quote(group))}. "
+        f"was copied, {migration(facts, facts.topic, group)}. "
         f"{last_resort(facts, facts.topic)}. {ADDRESSES}"
     )
 
@@ -148,7 +153,7 @@ def doubtful_start(facts: Facts, group: str) -> str:
         f'group "{group}" starts "{facts.topic}" {start}, although krc_checkpoints has rows of '
         f'another cluster\'s topic "{facts.original}"; if this is a copy of that topic, records '
         "may be saved again or skipped. To start over, "
-        f"{migration(facts, str(facts.original), shlex.quote(group))}, and delete the rows of "
+        f"{migration(facts, str(facts.original), group)}, and delete the rows of "
         f'"{facts.topic}" and the results that were saved from it. {ADDRESSES}'
     )
 

@@ -118,7 +118,7 @@ def a_pattern_has_lost_an_acl(place):
     place.helper("delete-acls", "app,ALLOW,Read,TOPIC,lake-b")
     place.helper("delete", "lake-c")
     for job in jobs:
-        expect_line(place.run(f"{job} -t ^lake-"), 3, "lake-b: ", "such as ^(lake-a)$")
+        expect_line(place.run(f"{job} -t ^lake-"), 3, "lake-b: ", "such as '^(lake-a)$'")
         expect_line(place.run(f"{job} -t ^lake-[ac]"), 0)
 
 

@@ -117,7 +117,7 @@ def test_it_refuses_without_its_rows(life):
     life.run()
     life.produce()
     life.query("DELETE FROM krc_checkpoints")
-    life.refuses_in_c("krc offsets reset -g 'g' -t sales --to-current --execute")
+    life.refuses_in_c("krc offsets reset -g 'g' -t 'sales' --to-current --execute")
     life.offsets("reset", "-gg", "-tsales", "--to-current", "--execute")
     assert life.counts(6)
 

@@ -11,6 +11,7 @@
 #include "backup/restore/archived.h"
 #include "base/files.h"
 #include "backup/points/origin.h"
+#include "base/shell.h"
 
 #define POINT_FINDING(kind, spot, ...) \
     krc_report(b->findings, KRC_FOUND_##kind, spot, error, __VA_ARGS__)
@@ -223,14 +224,14 @@ static int leave_out_deleted(struct krc_restore_input *b, struct krc_input_part 
         return krc_fail(
             error, KRC_E_NOT_FOUND,
             "topic %s was deleted before point %lld: use %s %lld, or choose an earlier one from "
-            "krc points -t %s",
+            "krc points %s",
             part->topic, (long long)b->point.id, krc_option_label(b->options, KRC_OPTION_POINT),
-            (long long)gone->last_point, part->topic);
+            (long long)gone->last_point, KRC_SHELL("-t", part->topic));
     if (is_needed)
         return krc_fail(
             error, KRC_E_NOT_FOUND,
-            "topic %s was deleted before point %lld: choose an earlier one from krc points -t %s",
-            part->topic, (long long)b->point.id, part->topic);
+            "topic %s was deleted before point %lld: choose an earlier one from krc points %s",
+            part->topic, (long long)b->point.id, KRC_SHELL("-t", part->topic));
     return leave_out_topic(b, part, "was deleted before", error);
 }
 

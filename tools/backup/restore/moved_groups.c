@@ -7,6 +7,7 @@
 
 #include "admin/committed.h"
 #include "backup/restore/standby.h"
+#include "base/shell.h"
 
 int krc_restore_report_moved_group(krc_restore *r, const struct krc_restore_group *g,
                                    int64_t wanted)
@@ -17,9 +18,9 @@ int krc_restore_report_moved_group(krc_restore *r, const struct krc_restore_grou
         KRC_IN_PARTITION(g->topic->name, c->partition, .group = c->group), r->error,
         "group %s is further on in %s-%d in the standby than in the backup, and would skip "
         "records; %s rewinds all such groups, or run this on the standby cluster: krc offsets "
-        "reset -g %s -t %s:%d --to-offset %lld --execute",
-        c->group, c->topic, (int)c->partition, r->force_label, c->group, c->topic,
-        (int)c->partition, (long long)wanted);
+        "reset %s %s:%d --to-offset %lld --execute",
+        c->group, c->topic, (int)c->partition, r->force_label, KRC_SHELL("-g", c->group),
+        KRC_SHELL("-t", c->topic), (int)c->partition, (long long)wanted);
 }
 
 static const struct krc_restore_topic *topic_of_offset(const krc_restore *r,
@@ -60,10 +61,10 @@ static int report_extra_offset(krc_restore *r, const struct krc_restore_topic *t
     return krc_report(&r->findings, krc_note_if_interim(&r->backup, KRC_FOUND_OFFSET_UNPROVEN),
                       KRC_IN_PARTITION(t->name, row->partition, .group = row->group), r->error,
                       "group %s has an offset in %s-%d in the standby but none in the backup, and "
-                      "may skip records; run this on the standby cluster: krc offsets delete -g %s "
-                      "-t %s:%d --execute",
-                      row->group, row->topic, (int)row->partition, row->group, row->topic,
-                      (int)row->partition);
+                      "may skip records; run this on the standby cluster: krc offsets delete %s "
+                      "%s:%d --execute",
+                      row->group, row->topic, (int)row->partition, KRC_SHELL("-g", row->group),
+                      KRC_SHELL("-t", row->topic), (int)row->partition);
 }
 
 int krc_restore_report_extra_offsets(krc_restore *r)

@@ -4,6 +4,7 @@
  * Compares a few records field by field with those of the copy.  Each keeps the one that is most
  * like it; a hint is given if at least half of those that have no equal differ in the same fields.
  */
+#include "base/shell.h"
 #include "migrate/match/hint.h"
 
 #include <stdio.h>
@@ -169,7 +170,7 @@ static int read_both(struct hinting *h, int64_t offset, krc_error *error)
 static void describe(const struct probe *probe, const struct krc_migrate_labels *labels, char *text,
                      size_t size)
 {
-    char headers[3 * NAME_SIZE + 64], timestamps[128];
+    char headers[NAME_SIZE + sizeof(struct krc_shell_text) + 64], timestamps[128];
     unsigned d = probe->differences;
     const char *field =
         d & VALUE ? "in the target, records with the same key and timestamp have different values"
@@ -179,8 +180,8 @@ static void describe(const struct probe *probe, const struct krc_migrate_labels 
     snprintf(timestamps, sizeof timestamps, "timestamps differ in the target (use %s)",
              labels->ignore_timestamps);
     if (probe->header[0] != '\0')
-        snprintf(headers, sizeof headers, "header \"%s\" differs in the target (use %s %s)",
-                 probe->header, labels->ignore_header, probe->header);
+        snprintf(headers, sizeof headers, "header \"%s\" differs in the target (use %s)",
+                 probe->header, KRC_SHELL(labels->ignore_header, probe->header));
     else
         snprintf(headers, sizeof headers, "the order of headers differs in the target (use %s)",
                  labels->ignore_headers);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/shell.h"
 #include "base/vec.h"
 #include "replay/group/pending.h"
 #include "store_tables/pending.h"
@@ -90,9 +91,9 @@ static void cannot_decide(const struct krc_replay_run *run, struct commit *l, in
     const struct krc_pending *p = &l->pending;
     char what[900];
     snprintf(what, sizeof what,
-             "%s; nothing changed. To keep these records, run with sqlite3 in %.300s: DELETE FROM "
+             "%s; nothing changed. To keep these records, run with sqlite3 in %s: DELETE FROM "
              "pending WHERE topic = '%s' AND partition = %d",
-             why, run->output.store, p->topic, (int)p->partition);
+             why, KRC_SHELL(NULL, run->output.store), p->topic, (int)p->partition);
     fail(run, l, rc, what);
 }
 
