@@ -57,7 +57,6 @@ static int run_backup(void *arg)
 {
     struct backup *b = arg;
     cmd_set_finding_style(b->json ? CMD_JSON : CMD_MARKED);
-    (void)replay_explain_url(b->archive);
     if (b->has_group && !b->joins)
         CMD_FIND(NOTE, KRC_NOWHERE, "-g has no effect without --join: a backup saves all groups");
     return metrics_run(&b->metrics, &b->source, back_up, b);
@@ -120,7 +119,9 @@ static int check_backup_flags(void *arg)
     struct backup *b = arg;
     if (b->archive == NULL || b->archive[0] == '\0')
         return cmd_usage("backup: no archive: name a directory or s3://BUCKET/PREFIX with --to");
-    int status = cmd_choose_source(&b->source, true);
+    int status = replay_check_directory("backup", b->archive, NULL);
+    if (status == CMD_DONE)
+        status = cmd_choose_source(&b->source, true);
     if (status == CMD_DONE && !cmd_source_is_cluster(&b->source))
         return cmd_usage("backup: no cluster: name one with -b");
     if (status == CMD_DONE)
@@ -162,7 +163,7 @@ static const struct cmd_flag backup_flags[] = {
      "compress the batches that their producer did not compress (default zstd)", .set = pass_flag,
      .repeat = CMD_REPEAT_WARNS},
     {'r', "registry", "URL", "also save the records' schemas from this schema registry",
-     .set = set_backup_registry, .property = "schema.registry.url", .repeat = CMD_REPEAT_WARNS},
+     .set = set_backup_registry, .property = "schema.registry.url", .repeat = CMD_REPEAT_REFUSED},
     {0, "follow", NULL, "keep saving new records and restore points until Ctrl-C or SIGTERM",
      .set = pass_flag},
     {0, "jobs", "N", "use N threads (default 1)", .set = pass_flag},

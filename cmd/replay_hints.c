@@ -45,14 +45,6 @@ static bool is_url(const char *to)
     return slash != NULL && slash != to && slash[-1] == ':';
 }
 
-bool replay_explain_url(const char *to)
-{
-    if (!is_new_path(to) || !is_url(to))
-        return false;
-    cmd_say("%s is taken as a local path; for a bucket use --to s3://BUCKET/PREFIX", to);
-    return true;
-}
-
 /* Returns what to do about a name that is not meant as a directory, or NULL. */
 static const char *cure_for_mistake(const char *to, const char *extension)
 {
@@ -67,19 +59,23 @@ static const char *cure_for_mistake(const char *to, const char *extension)
     return NULL;
 }
 
+int replay_check_directory(const char *command, const char *to, const char *extension)
+{
+    const char *cure = is_new_path(to) ? cure_for_mistake(to, extension) : NULL;
+    return cure == NULL ? CMD_DONE
+                        : cmd_usage("%s: \"%s\" would be a local directory; %s; if you mean a "
+                                    "directory, create it first",
+                                    command, to, cure);
+}
+
 /* Any --to that is neither sqlite:FILE nor a bucket names a directory, even out.csv or HOST:PORT. */
 int replay_check_target(const struct krc_replay_options *options)
 {
     const char *to = options->to, *dot = strrchr(to, '.');
-    if (!is_new_path(to))
-        return CMD_DONE;
-    const char *cure = cure_for_mistake(to, dot);
+    int status = replay_check_directory("replay", to, dot);
+    const char *cure = status == CMD_DONE && is_new_path(to) ? cure_for(options, dot) : NULL;
     if (cure != NULL)
-        return cmd_usage("replay: \"%s\" would be a local directory; %s; if you mean a directory, "
-                         "create it first",
-                         to, cure);
-    if ((cure = cure_for(options, dot)) != NULL)
         CMD_FIND(NOTE, KRC_NOWHERE, "\"%s\" will be a directory%s; %s", to,
                  options->format == KRC_REPLAY_JSONL ? " of JSON lines" : "", cure);
-    return CMD_DONE;
+    return status;
 }

@@ -10,7 +10,7 @@
  */
 int replay_check_target(const struct krc_replay_options *options);
 
-/* Prints a hint, and returns true, if a new --to looks like a URL but names a directory. */
-bool replay_explain_url(const char *to);
+/* Refuses a new path that is not meant as a directory, such as a URL.  `extension` may be NULL. */
+int replay_check_directory(const char *command, const char *to, const char *extension);
 
 #endif

@@ -30,7 +30,7 @@ while read -r command; do
         *) a=$dir/a b=$dir/b ;;
         esac
         case "$command $flag" in
-        *--html | *--report | *--metrics-* | "backup --registry" | "restore --registry") status=0 ;;
+        *--html | *--report | *--metrics-*) status=0 ;;
         *) status=2 ;;
         esac
         run $status $command "$flag" "$a" "$flag" "$b" --help

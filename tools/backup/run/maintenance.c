@@ -6,6 +6,8 @@
  */
 #include "backup/run/maintenance.h"
 
+#include "backup/run/privacy.h"
+
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
@@ -418,9 +420,7 @@ static void *keep_watch(void *arg)
 /* A first run that was killed may have left the beginning of its settings. */
 static int prepare_directory(struct krc_maintenance *s, krc_error *error)
 {
-    if (mkdir(s->archive, 0755) != 0 && errno != EEXIST)
-        return krc_fail_errno(error, "cannot make the directory %s%s", s->archive,
-                              errno == ENOENT ? " (create its parent first, with mkdir -p)" : "");
+    KRC_TRY(krc_make_private_directory(s->archive, error));
     KRC_TRY(krc_flush_parent(s->archive, error));
     KRC_TRY(open_maintenance_storage(s, error));
     return s->storage->ops->remove(s->storage, KRC_SETTINGS_OBJECT KRC_STAGED, error);

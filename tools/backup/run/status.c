@@ -12,6 +12,7 @@
 #include "backup/points/run_record.h"
 #include "backup/points/verified.h"
 #include "backup/run/layout.h"
+#include "backup/run/privacy.h"
 #include "base/clock.h"
 #include "consumer/config/config.h"
 #include "consumer/config/findings.h"
@@ -267,6 +268,8 @@ static int check_whole_backup(struct backup_check *c, const char *archive)
     KRC_TRY(report_damage_of_run(c));
     KRC_TRY(krc_verified_report(c->storage, &c->point, c->options, &c->result->findings, c->error));
     KRC_TRY(check_age(c));
+    if (krc_storage_has(c->storage, KRC_HAS_PATHS))
+        KRC_TRY(krc_check_private_directory(archive, &c->result->findings, c->error));
     if (size->measured_ms == 0)
         KRC_TRY(krc_archive_measure(size, c->storage, PAGES_WITHOUT_RECORD, c->error));
     s->files = size->measured_ms > 0 ? size->files : -1;
