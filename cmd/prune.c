@@ -21,7 +21,7 @@ struct prune {
     const char *archive;
     struct cmd_offset_spec before;
     int64_t keep_ms;
-    bool execute, dry_run, force, ignore_points, missing_only, json;
+    bool execute, dry_run, force, not_compacted, ignore_points, missing_only, json;
     struct cmd_progress progress;
 };
 
@@ -127,6 +127,7 @@ static int prune(struct prune *p, krc_options **options, krc_pruning **result, k
                         CMD_OPTIONS({"dry-run", CMD_IF(!p->execute), NULL},
                                     {"missing-only", CMD_IF(p->missing_only), NULL},
                                     {"force", CMD_IF(p->force), "--force"},
+                                    {"not-compacted", CMD_IF(p->not_compacted), "--not-compacted"},
                                     {"keep-ms", p->keep_ms > 0 ? keep : NULL, "--keep"},
                                     {"ignore-points", CMD_IF(p->ignore_points), "--ignore-points"}),
                         error));
@@ -138,7 +139,7 @@ static int prune(struct prune *p, krc_options **options, krc_pruning **result, k
     int rc = krc_prune(p->source.config, p->archive, p->before.number, *options, result, error);
     cmd_wipe_progress();
     if (rc >= 0)
-        cmd_report_unmatched(&p->matches, KRC_FOUND_WARNING);
+        cmd_report_unmatched(&p->matches, KRC_FOUND_PARTITION_MISSING);
     free(p->matches.found);
     return rc < 0 ? rc : report(p, *result, error);
 }
@@ -165,7 +166,12 @@ static int set_before(void *target, const struct cmd_flag *flag, const char *typ
     if (!cmd_parse_time(value, &p->before))
         return cmd_usage("%s \"%s\" is not a time: use one such as @-90d or @2026-01-31", typed,
                          value);
-    return CMD_DONE;
+    int status = cmd_check_time_unit(typed, &p->before);
+    if (status == CMD_DONE && p->before.number > cmd_now_ms())
+        return cmd_usage("%s \"%s\" is in the future, so even the newest files would expire: use a "
+                         "time in the past, such as @-90d",
+                         typed, value);
+    return status;
 }
 
 static int check(void *arg)
@@ -186,13 +192,9 @@ static int check(void *arg)
          p->missing_only || p->ignore_points))
         return cmd_usage("prune: --keep expires whole restore points: leave out -t, -p, "
                          "--missing-only and --ignore-points");
-    if (cmd_check_time_unit("--before", &p->before) != CMD_DONE)
-        return CMD_USAGE;
     if (!krc_location_has(p->archive, KRC_HAS_PATHS) &&
         krc_config_get(p->source.config, "offset.store.file") != NULL)
         return cmd_usage("prune: a bucket holds its own list of files: leave out --store");
-    if (p->before.number > cmd_now_ms())
-        cmd_say("warning: --before is in the future, so even the newest finished files expire");
     return CMD_DONE;
 }
 
@@ -216,6 +218,8 @@ static const struct cmd_flag flags[] = {
     {0, "dry-run", NULL, "change nothing (the default)", SWITCH(dry_run)},
     {0, "missing-only", NULL, "delete nothing; only mark files that are already missing as expired",
      SWITCH(missing_only)},
+    {0, "not-compacted", NULL, "treat topics whose cleanup.policy is unknown as not compacted",
+     SWITCH(not_compacted)},
     {0, "force", NULL,
      "also expire files of compacted topics, which may hold a key's only value, and files whose "
      "age is unknown",
@@ -234,8 +238,8 @@ static const struct cmd_section sections[] = {
 };
 
 static const struct cmd_note notes[] = {
-    {"Exit status", "0 done, 1 failed, 2 wrong usage, 3 with --strict: done, but a topic may have "
-                    "been compacted.\n"},
+    {"Exit status", "0 done, 1 failed, 2 wrong usage, 3 done, but a topic was spared because its "
+                    "cleanup.policy is unknown, or -t selects nothing.\n"},
     {0},
 };
 

@@ -1382,6 +1382,8 @@ KRC_API void krc_pruning_free(krc_pruning *pruning);
  *     dry-run        report what would expire, without changing anything
  *     missing-only   delete nothing, and record only files that are already gone as expired
  *     force          also expire files of compacted topics, and missing files whose age is unknown
+ *     not-compacted  treat topics whose cleanup.policy is unknown as not compacted.  Otherwise they
+ *                    are spared, with the finding policy-unknown
  *     ignore-points  also expire files that the newest restore point needs, in an archive that
  *                    krc_run_backup has created
  *     keep-ms        expire by restore points instead of timestamps; pass 0 as `before_ms`.  krc
@@ -1389,6 +1391,7 @@ KRC_API void krc_pruning_free(krc_pruning *pruning);
  *                    proven point before them.  A file expires only if it is below the log start
  *                    offsets of all points that are kept
  *
+ *   - KRC_E_INVALID: `before_ms` is in the future.
  *   - KRC_E_BUSY: another prune has changed the archive during this call.
  */
 KRC_API int krc_prune(const krc_config *config, const char *archive, int64_t before_ms,

@@ -66,20 +66,11 @@
       "krc cannot prove that the restored transactions, groups and settings belong to one " \
       "moment. They are consistent if no application wrote or committed during the backup.", \
       "Restore with --point latest. krc points lists the points of a backup.") \
-    X(TARGET_WEAKER, "target-weaker", UNPROVEN, \
-      "A restored topic may lose records that the original kept: it has fewer replicas, or " \
-      "another cleanup policy. Or a standby has deleted records that the original still keeps.", \
-      "Start all brokers, or change the topic, before you add --execute. To accept fewer " \
-      "replicas, name their number with --replication-factor. For a standby, follow the message.") \
     X(OFFSET_UNPROVEN, "offset-unproven", UNPROVEN, \
       "krc cannot tell whether a migrated or translated offset skips records that only the copy " \
       "has, or --unread-max has kept it from comparing all unread records. Or the offset may " \
       "belong to another history of an archive.", \
       "Follow the message, or read the evidence of that partition.") \
-    X(POLICY_UNKNOWN, "policy-unknown", UNPROVEN, \
-      "A prune expires files of a topic whose cleanup.policy the archive does not know. If the " \
-      "topic is compacted, an old file may contain the only value of a key.", \
-      "Name the cluster with -b, so that krc can ask.") \
     X(GAP_UNPROVEN, "gap-unproven", UNPROVEN, \
       "Offsets are missing in a topic whose cleanup.policy the broker does not report. They " \
       "count as compacted, but a segment that the broker has lost looks the same.", \
@@ -135,7 +126,8 @@
       "fields, or a raw value contains the delimiter.", \
       "Use the current schema or another format, and write those records to a new output.") \
     X(PARTITION_MISSING, "partition-missing", INCOMPLETE, \
-      "A log directory or a backup is missing a partition that its own metadata lists.", \
+      "A log directory or a backup is missing a partition that its own metadata lists, or " \
+      "the -t of a prune or a repair selects nothing.", \
       "Name all disks or archives with -d, or select only the partitions that exist.") \
     X(FILE_MISSING, "file-missing", INCOMPLETE, \
       "A file that the archive lists is missing or too short.", \
@@ -149,9 +141,10 @@
     X(NOT_CONSISTENT, "not-consistent", INCOMPLETE, \
       "The restore would write only a part of a transaction, or group offsets that do not match " \
       "the records, or its restore point is not proven to be consistent. Or a standby's topic " \
-      "cannot be updated from the backup.", \
-      "Choose a point that krc points lists as consistent. For a standby's topic, do what the " \
-      "message says.") \
+      "cannot be updated from the backup, or somebody has committed an offset there that may " \
+      "skip records.", \
+      "Choose a point that krc points lists as consistent. For a standby, do what the message " \
+      "says.") \
     X(POINT_DAMAGED, "point-damaged", INCOMPLETE, \
       "A restore point is missing, or cannot be read.", \
       "Put its file back, or choose another point.") \
@@ -170,6 +163,17 @@
     X(SETTINGS_MISSING, "settings-missing", INCOMPLETE, \
       "The settings of a topic were not saved, or the target did not accept them.", \
       "Grant DescribeConfigs in the source and AlterConfigs in the target, or set them by hand.") \
+    X(TARGET_WEAKER, "target-weaker", INCOMPLETE, \
+      "A restored topic may lose records that the original kept: it gets fewer replicas, or an " \
+      "earlier run has begun it with another cleanup policy. Or a standby has deleted records " \
+      "that the original still keeps.", \
+      "Start all brokers, or change the topic, before you add --execute. To accept fewer " \
+      "replicas, name their number with --replication-factor. For a standby, follow the message.") \
+    X(POLICY_UNKNOWN, "policy-unknown", INCOMPLETE, \
+      "A prune has spared a topic whose cleanup.policy the archive does not know. If the topic " \
+      "is compacted, an old file may contain the only value of a key.", \
+      "Name the cluster with -b, so that krc can ask. If you know that the topic is not " \
+      "compacted, add --not-compacted.") \
     X(RECORDS_DIFFER, "records-differ", INCOMPLETE, \
       "A copy or a replica does not have the same records as the original.", \
       "krc compare names the first difference in each partition.") \

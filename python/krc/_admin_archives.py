@@ -65,7 +65,7 @@ class Pruning(Rows[Pruned]):
 
 def prune(archive: Path, partitions: Selection | None = None, *, before_ms: int | None = None,
           keep_ms: int | None = None, execute: bool = False, missing_only: bool = False,
-          force: bool = False, ignore_points: bool = False,
+          force: bool = False, not_compacted: bool = False, ignore_points: bool = False,
           properties: Properties | None = None, config_file: Path | None = None,
           findings: Findings | None = None) -> Pruning:
     """Expires the finished files whose records are all older, as `krc prune` does.
@@ -77,7 +77,7 @@ def prune(archive: Path, partitions: Selection | None = None, *, before_ms: int 
         raise TypeError("prune() needs either before_ms or keep_ms")
     config = Config(properties or {}, config_file, None, findings)
     options = Options(dry_run=not execute, missing_only=missing_only, force=force, keep_ms=keep_ms,
-                      ignore_points=ignore_points)
+                      not_compacted=not_compacted, ignore_points=ignore_points)
     config.long_call(lib.krc_prune, config.pointer, text(archive), integer(before_ms or 0),
                      options.select(partitions), found := Object(lib.krc_pruning_free))
     return Pruning(found)

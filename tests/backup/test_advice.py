@@ -21,10 +21,10 @@ def test_keep_leaves_the_point_whole_and_ignore_points_does_not(s):
     time.sleep(1.05)
     s.produce_everywhere()
     s.back_up()
-    assert names_first(prune(s, "--before", "@+90d"), "--keep", "--ignore-points")
+    assert names_first(prune(s, "--before", "@now"), "--keep", "--ignore-points")
     prune(s, "--keep", "1s")
     s.check_restore()
-    prune(s, "--before", "@+90d", "--ignore-points")
+    prune(s, "--before", "@now", "--ignore-points")
     s.restore(status=0)
     assert [records for records, _ in s.target.dump()["a"][1]] == [[], []]
 
@@ -32,7 +32,7 @@ def test_keep_leaves_the_point_whole_and_ignore_points_does_not(s):
 def test_full_every_frees_the_files_of_a_compacted_topic(s):
     s.back_up()
     old = s.files("b-0/*.log*")
-    said = prune(s, "-t", "b", "--before", "@+90d", "--ignore-points")
+    said = prune(s, "-t", "b", "--before", "@now", "--ignore-points")
     assert names_first(said, "--full-every", "--force")
     assert old and all(file.exists() for file in old)
     for _ in range(3):

@@ -71,19 +71,26 @@ def test_a_run_that_fails_prunes_nothing(s):
     assert len(s.points()) == 4
 
 
-@pytest.mark.parametrize("before", ["@-90d", "@+90d", "@-6m", "2099-01-01"])
+@pytest.mark.parametrize("before", ["@-90d", "@now", "@-6m"])
 def test_before_spares_what_the_newest_point_needs(s, before):
     s.cluster.produce(A0, time=NOW_MS - 400 * DAY_MS)
     s.back_up()
     krc("prune", s.archive, "--before", before, "--execute", status=0)
     s.check_restore()
-    krc("prune", s.archive, "--before", "@+90d", "--ignore-points", "--execute", status=0)
+    krc("prune", s.archive, "--before", "@now", "--ignore-points", "--execute", status=0)
     assert not s.files("a-*/*")
 
 
-def test_epoch_seconds_get_a_warning(s):
+@pytest.mark.parametrize(
+    ("before", "advice"),
+    [("@1790000000", "seconds"), ("@20200101000000", "2020-01-01"), ("@+1h", "in the future")],
+)
+def test_a_mistaken_time_is_refused(s, before, advice):
     s.back_up()
-    assert "seconds" in krc("prune", s.archive, "--before", "@1790000000", status=0).stderr
+    files = s.files()
+    words = "prune", s.archive, "--before", before, "--ignore-points", "--execute"
+    assert advice in krc(*words, status=2).stderr
+    assert s.files() == files
 
 
 def test_every_printed_time_chooses_its_point(s):

@@ -62,9 +62,9 @@ def test_status_notes_pruned_records_while_the_cluster_has_them(s: Scene) -> Non
         return krc("status", s.archive, *flags, status=0).stderr
 
     s.back_up()
-    krc("prune", s.archive, "--before", "@+1d", "--ignore-points", status=0)
+    krc("prune", s.archive, "--before", "@now", "--ignore-points", status=0)
     assert not said()
-    krc("prune", s.archive, "--before", "@+1d", "--ignore-points", "--execute", status=0)
+    krc("prune", s.archive, "--before", "@now", "--ignore-points", "--execute", status=0)
     assert "topic a without its oldest records" in said()
     assert not said("-tb") and not said("-q")
     s.produce_everywhere()

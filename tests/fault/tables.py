@@ -38,7 +38,7 @@ BACKUP = f"{REPLAY} --format segment --with-groups"
 SAVE = f"backup {ONLINE} -t t --to disk/to"  # it compresses
 REPAIR = f"repair disk/to {ONLINE} --execute"
 SMALL_FILES = f"--rotate 300 {SMALL}"
-PRUNE = "prune disk/to --before @4102444800000 --execute"  # all that is finished
+PRUNE = "prune disk/to --before @now --not-compacted --execute"  # all that is finished
 RESTORE = f"restore {ONLINE} --map-topic t=new --execute -q"
 FIXTURE = Path("tests/data/fixtures/kafka-4.3.1").resolve()
 TYPED = Path("tests/data/decode").resolve()

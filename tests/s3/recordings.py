@@ -117,7 +117,7 @@ def record_schemas():
 def main(commit):
     archives = {**record_backup(), **record_schemas()}
     segments = [*SOURCE, "--format=segment"]
-    prune = ["--before", "@2100-01-01", "--execute"]
+    prune = ["--before", "@now", "--execute"]
     archives["pruned"] = record([*segments, "--until", 100], prune, [*segments, "--until", 150])
     for name in FORMATS:
         flags = [*SOURCE, "--format", name]

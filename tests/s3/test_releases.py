@@ -63,13 +63,13 @@ def test_prune(minio, proxy, of_format_1, name):
     own, prune = prefix.names(own=True), ["prune", prefix, "--execute", "--before"]
     krc(*prune, "@2001-01-01")
     assert len(prefix.files()) == 2
-    said = krc(*prune, "@2100-01-01").stderr
+    said = krc(*prune, "@now").stderr
     assert (b"times are unknown" in said) == (name not in ("jsonl", "segment"))
     for file in prefix.files():
         prefix.call("delete_object", file["path"].removeprefix(f"{prefix}/"))
-        krc(*prune, "@2100-01-01", "--missing-only")
+        krc(*prune, "@now", "--missing-only")
         prefix.files(status=3)
-        krc(*prune, "@2100-01-01", "--missing-only", "--force")
+        krc(*prune, "@now", "--missing-only", "--force")
     assert prefix.files() == [] and set(own) <= set(prefix.names(own=True))
     krc("verify", "-d", prefix)
 

@@ -133,7 +133,7 @@ def test_a_carried_file_comes_back_unless_it_has_expired(cluster, prefix, tmp_pa
         name = segments(prefix)[-1]
         data = prefix.read(name)
     for _ in range(2):
-        krc("prune", prefix, "--before", "@+1h", "--ignore-points", "--execute")
+        krc("prune", prefix, "--before", "@now", "--ignore-points", "--execute")
         back_up(cluster, "carried", prefix)
     assert not segments(prefix)
     assert not [n for n in prefix.names(own=True) if b'"carried":true' in prefix.read(n)]

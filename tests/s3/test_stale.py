@@ -11,7 +11,7 @@ from servers import error
 from test_disasters import Target
 
 SEGMENTS = ["--format", "segment"]
-FUTURE = ["--before", "@2100-01-01"]
+FUTURE = ["--before", "@now"]
 
 
 class Topic:

@@ -60,7 +60,7 @@ def test_groups_that_lag_behind_a_prune(cluster, follow, tmp_path):
         follow(topic)
         if night == 0:
             first_end, spare_end = (int(helper("end", t, 0)) for t in (topic, f"spare.{topic}"))
-            krc("prune", tmp_path / "backup", "--before", "@+1h", "--ignore-points", "--execute")
+            krc("prune", tmp_path / "backup", "--before", "@now", "--ignore-points", "--execute")
             trim(cluster, topic, first_end)
             trim(cluster, f"spare.{topic}", spare_end)
     assert values(cluster, f"spare.{topic}") == values(cluster, topic)

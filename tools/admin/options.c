@@ -154,6 +154,7 @@ static const struct row {
     ROW(JOIN, "join", SWITCH),
     ROW(MAX_AGE_MS, "max-age-ms", NUMBER, .least = 1, .most = INT64_MAX / 2),
     ROW(IGNORE_POINTS, "ignore-points", SWITCH),
+    ROW(NOT_COMPACTED, "not-compacted", SWITCH),
     ROW(SAVE_RESULT, "save-result", SWITCH),
     [KRC_OPTION_FILTER] = {.label = "a filter"},
     [KRC_OPTION_SELECTION] = {.label = "a selection of partitions"},

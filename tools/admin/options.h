@@ -70,6 +70,7 @@ enum krc_option {
     KRC_OPTION_JOIN,
     KRC_OPTION_MAX_AGE_MS,
     KRC_OPTION_IGNORE_POINTS,
+    KRC_OPTION_NOT_COMPACTED,
     KRC_OPTION_SAVE_RESULT,
     /* The following options are set by their own functions, not by krc_options_set. */
     KRC_OPTION_SELECTION,

@@ -71,6 +71,9 @@ struct krc_partition_writer {
     struct krc_partition_query policy;
     /* The cleanup.policy that is stored for the current history. */
     enum krc_stored_policy stored_policy;
+    /* Whether this history has a record without a key, and how many bytes were searched for one. */
+    bool has_keyless;
+    size_t key_search_bytes;
     /* The age of the output's newest record when this run began; 0: no tombstone is in doubt. */
     int64_t unseen_ms;
     struct krc_joined joined;

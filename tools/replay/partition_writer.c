@@ -303,6 +303,7 @@ static int write_item(struct krc_partition_writer *writer, struct krc_item *item
         writer->rc = KRC_AWAY(writer->client, krc_sink_write(&writer->sink, item, &writer->why));
     if (writer->anchor != NULL)
         krc_writer_note_anchor(writer, item);
+    krc_writer_note_keys(writer, item);
     if (writer->run->options->max_records > 0)
         writer->run->records_left += writer->sink.filtered - filtered;
     if (writer->rc < 0 && writer->run->decoder != NULL)

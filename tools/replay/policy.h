@@ -13,6 +13,9 @@
  */
 int krc_writer_load_policy(struct krc_partition_writer *writer, krc_error *error) KRC_MUST_USE;
 
+/* Call it for each item that is written.  A record without a key proves the policy "delete". */
+void krc_writer_note_keys(struct krc_partition_writer *writer, const struct krc_item *item);
+
 /* Returns the policy that the next commit stores; KRC_POLICY_UNKNOWN: nothing. */
 enum krc_stored_policy krc_writer_new_policy(const struct krc_partition_writer *writer);
 

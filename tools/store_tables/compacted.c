@@ -27,34 +27,24 @@ int krc_store_create_compacted(struct krc_store *store, krc_error *error)
     return krc_store_create(store, sql, "create the tables", error);
 }
 
-/*
- * Adds the partition to "compacted".  The first time, it also records the earlier histories as not
- * compacted, so that the new row does not apply to them.
- */
 static int put_compacted(struct krc_store *store, const struct krc_policy_key *key,
                          krc_error *error)
 {
     char sql[COMPACTED_SQL_SIZE];
-    int partition = (int)key->partition;
-    sqlite3_snprintf(sizeof sql, sql,
-                     "INSERT OR IGNORE INTO policies SELECT topic, partition, history, 0"
-                     " FROM histories" OF_POLICY_PARTITION " AND history < %d AND NOT EXISTS"
-                     " (SELECT 1 FROM compacted" OF_POLICY_PARTITION ");"
-                     "INSERT OR IGNORE INTO compacted VALUES (%Q, %d)",
-                     key->topic, partition, (int)key->history, key->topic, partition, key->topic,
-                     partition);
+    sqlite3_snprintf(sizeof sql, sql, "INSERT OR IGNORE INTO compacted VALUES (%Q, %d)", key->topic,
+                     (int)key->partition);
     KRC_TRY(krc_store_create_compacted(store, error));
     return krc_store_execute(store, sql, "note that the topic is compacted", error);
 }
 
-/* A topic that was never compacted needs no row. */
+/* Earlier releases take any value but 0 for a compacted topic. */
 int krc_store_put_policy(struct krc_store *store, const struct krc_policy_key *key,
                          enum krc_stored_policy policy, krc_error *error)
 {
     char sql[COMPACTED_SQL_SIZE];
     int stored = krc_store_load_policy(store, key, error);
     KRC_TRY(stored);
-    if (stored == (int)policy || (stored == KRC_POLICY_UNKNOWN && policy == KRC_POLICY_DELETE))
+    if (stored == (int)policy)
         return KRC_OK;
     KRC_TRY(policy == KRC_POLICY_COMPACT ? put_compacted(store, key, error)
                                          : krc_store_create_compacted(store, error));

@@ -1,6 +1,6 @@
 /*
  * Records whether the topic of an archive's history was compacted when a replay last read it.
- * Pruning spares compacted histories.  The first commit of a compacted topic creates the tables.
+ * Pruning spares a history unless it is known not to be.  The first known policy creates the tables.
  */
 #ifndef KRC_STORE_TABLES_COMPACTED_H
 #define KRC_STORE_TABLES_COMPACTED_H

@@ -10,6 +10,7 @@ import json
 import os
 import re
 import tarfile
+import time
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -24,7 +25,6 @@ from scripted import Scripted
 from written_logs import Log, Record, write_logs
 
 RECORDS = [Record(f"r{i}", i) for i in range(9)]
-FAR_FUTURE_MS = 4_000_000_000_000
 GENERAL = {"note", "warning", "error"}  # the command has such lines of its own, as for a dry run
 ROWS = {}
 run = functools.partial(command, text=True, timeout=60)
@@ -86,6 +86,10 @@ class Scene:
             *how,
         )
         return self.out
+
+
+def now_ms():
+    return time.time_ns() // 1_000_000
 
 
 def row(status):
@@ -200,14 +204,14 @@ def target_differs(s):
 
 @row(0)
 def group_offset(s):
-    return Job("prune", s.backup(s.cluster(committed=0)), FAR_FUTURE_MS)
+    return Job("prune", s.backup(s.cluster(committed=0)), now_ms())
 
 
 @row(0)
 def files_spared(s):
     log = Log().add(*RECORDS)
     log.entries[2] = None
-    return Job("prune", s.archive(log=log), FAR_FUTURE_MS)
+    return Job("prune", s.archive(log=log), now_ms())
 
 
 @row(0)
@@ -238,20 +242,10 @@ def restore_unproven(s):
 
 
 @row(0)
-def target_weaker(s):
-    return Job("restore", s.backup(s.cluster("compacted")), "map-topic=t=copy", s.cluster())
-
-
-@row(0)
 def offset_unproven(s):
     (s.folder / "offsets.csv").write_text("t,0,2\n")
     copy = s.logs(Log().add(Record("older", -5), *RECORDS), "copy")
     return Job("translate", s.folder / "offsets.csv", copy, {"log.dirs": s.logs()})
-
-
-@row(0)
-def policy_unknown(s):
-    return Job("prune", s.archive(), FAR_FUTURE_MS)
 
 
 @row(0)
@@ -407,6 +401,27 @@ def settings_missing(s):
 
 
 @row(3)
+def target_weaker(s):
+    source, target = (
+        s.stack.enter_context(Scripted(BUILD / "tests/backup/cluster")) for _ in range(2)
+    )
+    source.tell("create t 1")
+    source.tell("produce t 0 0", now_ms(), "k v")
+    run("backup", "-b", source.address, "--to", s.out)
+    target.tell("create t 1")
+    run("restore", "-d", s.out, "-b", target.address, "--execute")
+    target.tell("set t cleanup.policy compact")
+    return Job("restore", s.out, "map-topic=t=t", {"bootstrap.servers": target.address})
+
+
+@row(3)
+def policy_unknown(s):
+    logs = write_log(s.folder / "logs", [Value(b"v", b"k")] * 2, per_batch=1)
+    run("replay", "-d", logs, "--to", s.out, "--rotate", 1)
+    return Job("prune", s.out, now_ms())
+
+
+@row(3)
 def records_differ(s):
     return Job("compare", "t", s.logs(Log().add(*RECORDS[::2]), "copy"), {"log.dirs": s.logs()})
 
@@ -553,7 +568,7 @@ def test_a_migration_of_all_groups_knows_that_some_may_be_hidden(scene):
 def test_a_full_output_fails(verb, scene):
     scene.backup(scene.cluster())
     with open("/dev/full", "w") as full:
-        before = ["--before", f"@{FAR_FUTURE_MS}"] * (verb == "prune")
+        before = ["--before", f"@{now_ms()}"] * (verb == "prune")
         done = run(verb, scene.out, *before, status=1, stdout=full)
     assert "cannot write to standard output" in done.stderr
 
@@ -569,7 +584,7 @@ def test_a_prune_keeps_the_points_of_an_outdated_manifest(scene):
     scene.tell("spoil grown")
     (scene.backup(cluster) / "krc.db").write_bytes(old)
     points = krc.list_points(scene.out)
-    done = run("prune", scene.out, "--before", f"@{FAR_FUTURE_MS}", "--execute")
+    done = run("prune", scene.out, "--before", f"@{now_ms()}", "--execute")
     assert "no restore point expires" in done.stderr
     assert len(points) == 2 and krc.list_points(scene.out) == points
 

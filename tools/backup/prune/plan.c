@@ -176,6 +176,13 @@ static int is_old_enough(const struct prune_planner *p, const struct krc_manifes
                              "have a key's only value; a backup with --full-every frees old files "
                              "safely, whereas %s deletes such values",
                              h->topic, force_label(p));
+    if (p->policy == POLICY_UNKNOWN && !p->forces && file->storage != NULL)
+        return PRUNE_FINDING(
+            p, POLICY_UNKNOWN, KRC_IN_TOPIC(h->topic),
+            "topic %s is spared from pruning: the archive does not know whether it "
+            "is compacted, so an old file may have a key's only value; name its "
+            "cluster (-b), or add %s if it is not compacted",
+            h->topic, krc_option_label(p->request->options, KRC_OPTION_NOT_COMPACTED));
     int is_spared = spare_for_point(p, h, file);
     KRC_TRY(is_spared);
     if (is_spared)
@@ -316,15 +323,7 @@ static int plan_history(const struct prune_planner *p, struct krc_manifest_histo
     KRC_TRY(krc_arena_keep(&p->result->texts, &row.topic, h->topic, p->error));
     KRC_TRY(KRC_GROW(p->result->rows, p->result->count, p->error));
     p->result->rows[p->result->count++] = row;
-    if (p->request->retention != NULL)
-        return KRC_OK;
-    if (p->policy == POLICY_UNKNOWN && !p->forces && !p->takes_only_missing)
-        KRC_TRY(PRUNE_FINDING(
-            p, POLICY_UNKNOWN, KRC_IN_TOPIC(h->topic),
-            "nothing in the archive shows that topic %s is compacted, but if it is, pruning may "
-            "delete a key's only value; name its cluster (-b), so that krc can check",
-            h->topic));
-    return name_slow_groups(p, h, row.last_offset);
+    return p->request->retention != NULL ? KRC_OK : name_slow_groups(p, h, row.last_offset);
 }
 
 /* ---- One topic ------------------------------------------------------------------------------- */
@@ -345,15 +344,38 @@ static bool shows_compaction(const struct named_histories *all,
     return h->policy == KRC_POLICY_ONCE_COMPACT;
 }
 
+/* A policy belongs to the whole topic, but an idle partition may have stored none. */
+static enum krc_stored_policy stored_policy_of(const struct named_histories *all,
+                                               const struct krc_manifest_history *h)
+{
+    enum krc_stored_policy policy = h->policy;
+    if (policy != KRC_POLICY_UNKNOWN)
+        return policy;
+    for (const struct krc_manifest_history *other = all->first; other < all->end; other++) {
+        enum krc_identity identity = krc_identity_by_ids(&other->topic_id, &h->topic_id);
+        bool is_same_topic = identity == KRC_LOG_SAME ||
+                             (identity == KRC_LOG_UNKNOWN && other->is_newest && h->is_newest);
+        if (is_same_topic && other->policy == KRC_POLICY_COMPACT)
+            return KRC_POLICY_COMPACT;
+        if (is_same_topic && other->policy == KRC_POLICY_DELETE)
+            policy = KRC_POLICY_DELETE;
+    }
+    return policy;
+}
+
 /* The saved settings and the replay's note may each be the older one, so either spares the topic. */
 static void choose_policy(struct prune_planner *p, const struct named_histories *all,
                           const struct krc_manifest_history *h)
 {
     const struct krc_topic_setting *saved = krc_settings_find(&p->saved.settings, "cleanup.policy");
+    enum krc_stored_policy stored = stored_policy_of(all, h);
     if (saved != NULL && (all->is_live || h->policy != KRC_POLICY_COMPACT))
         p->policy = strstr(saved->value, "compact") != NULL ? POLICY_COMPACT : POLICY_DELETE;
-    else if (h->policy == KRC_POLICY_COMPACT || shows_compaction(all, h))
+    else if (stored == KRC_POLICY_COMPACT || shows_compaction(all, h))
         p->policy = POLICY_COMPACT;
+    else if (stored == KRC_POLICY_DELETE ||
+             krc_option_number(p->request->options, KRC_OPTION_NOT_COMPACTED))
+        p->policy = POLICY_DELETE;
     else
         p->policy = POLICY_UNKNOWN;
 }

@@ -8,6 +8,7 @@
 #include "backup/prune/rows.h"
 #include "backup/prune/sweep.h"
 #include "archive/load.h"
+#include "base/clock.h"
 #include "consumer/config/findings.h"
 
 size_t krc_pruning_count(const krc_pruning *pruning)
@@ -237,6 +238,11 @@ static int prune_archive(struct krc_prune_request r, krc_pruning *result, krc_er
     if (r.archive == NULL || r.archive[0] == '\0' || r.before_ms < 0)
         return krc_fail(error, KRC_E_INVALID,
                         "nothing to prune: name an archive, and a time after 1970");
+    if (r.before_ms > krc_now_ms())
+        return krc_fail(error, KRC_E_INVALID,
+                        "cannot prune before %lld ms since 1970: that time is in the future, so "
+                        "even the newest files would expire; pass a time in the past",
+                        (long long)r.before_ms);
     if (krc_option_number(r.options, KRC_OPTION_KEEP_MS) == 0)
         return load_and_prune(&r, result, error);
     if (r.before_ms != 0 || krc_option_number(r.options, KRC_OPTION_MISSING_ONLY) ||
@@ -276,7 +282,8 @@ int krc_prune(const krc_config *config, const char *archive, int64_t before_ms,
     KRC_TRY(krc_options_check(options,
                               KRC_USES(FILTER) | KRC_USES(SELECTION) | KRC_USES(PROGRESS) |
                                   KRC_USES(DRY_RUN) | KRC_USES(MISSING_ONLY) | KRC_USES(FORCE) |
-                                  KRC_USES(KEEP_MS) | KRC_USES(IGNORE_POINTS),
+                                  KRC_USES(KEEP_MS) | KRC_USES(IGNORE_POINTS) |
+                                  KRC_USES(NOT_COMPACTED),
                               "krc_prune", error));
     return krc_prune_as(&request, pruning, error);
 }

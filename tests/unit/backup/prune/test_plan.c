@@ -129,10 +129,10 @@ static int make_plan(void)
 static const char *word_for(const char *message)
 {
     static const char *const words[][2] = {
-        {"it is not the file", "changed"},    {"times are unknown", "undated"},
-        {"it is compacted", "compacted"},     {"point loses", "point-loses"},
-        {"point needs", "point-needs"},       {"is not finished", "unfinished"},
-        {"nothing in the archive", "policy"}, {"has not read", "group"},
+        {"it is not the file", "changed"},  {"times are unknown", "undated"},
+        {": it is compacted", "compacted"}, {"point loses", "point-loses"},
+        {"point needs", "point-needs"},     {"is not finished", "unfinished"},
+        {"does not know", "policy"},        {"has not read", "group"},
         {"may be hidden", "hidden"}};
     for (size_t i = 0; i < sizeof words / sizeof *words; i++)
         if (strstr(message, words[i][0]) != NULL)
@@ -492,6 +492,7 @@ START_TEST(a_range_goes_on_across_files_that_have_expired_before)
     update_span(&files[0]);
     update_span(&files[1]);
     take_away(expire(&files[1]), KRC_ARCHIVED_MISSING);
+    choose("not-compacted", true);
     SUCCEEDS(krc_prune_plan(&request, &manifest, &result, &error));
     ck_assert_int_eq(krc_expired_skip(&histories->expired, 0), 30);
     krc_findings_clear(&result.findings);
@@ -529,10 +530,11 @@ START_TEST(any_sign_of_compaction_spares_a_topic)
     save_policy(NULL);
     PLANS(". compacted");
     other->topic_id = id_of(2);
-    PLANS("x policy");
+    PLANS(". policy");
     PLANS_WITH("force", "x");
+    PLANS_WITH("not-compacted", "x");
     histories->policy = KRC_POLICY_ONCE_COMPACT;
-    PLANS(". compacted");
+    PLANS_WITH("not-compacted", ". compacted");
     save_policy("delete");
     PLANS("x");
     histories->policy = KRC_POLICY_COMPACT;
@@ -551,7 +553,7 @@ START_TEST(each_history_has_the_policy_of_its_own_topic)
     add_file(OLD);
     add_history("u", 0, KRC_HISTORY_FIRST, 2)->account.absent = 1;
     add_file(OLD);
-    PLANS("..xx. compacted policy compacted");
+    PLANS("...x. compacted policy compacted");
     PASSES_ON_FAILURES(make_plan());
 }
 END_TEST
@@ -572,7 +574,7 @@ START_TEST(the_saved_settings_are_read_once_for_a_topic)
     add_file(OLD);
     add_history("t", 0, KRC_HISTORY_RECREATED, 0);
     add_file(OLD);
-    PLANS("x. policy compacted");
+    PLANS(".. policy compacted");
 }
 END_TEST
 
