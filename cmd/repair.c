@@ -64,7 +64,7 @@ static int run_repair(void *arg)
     cmd_wipe_progress();
     krc_options_free(options);
     if (rc >= 0 || rc == KRC_E_INCOMPLETE)
-        cmd_report_unmatched(&a->matches, KRC_FOUND_ARCHIVE_UNPROVEN);
+        cmd_report_unmatched(&a->matches, KRC_FOUND_PARTITION_MISSING);
     free(a->matches.found);
     if (rc == 0)
         CMD_FIND(NOTE, KRC_NOWHERE, "%s needs no repair%s", a->archive,
@@ -121,7 +121,8 @@ static const struct cmd_section repair_sections[] = {
 
 static const struct cmd_note repair_notes[] = {
     {"Exit status", "0 nothing is lost, 1 failed, 2 wrong usage, 3 records or a restore point are "
-                    "gone. Without --execute, the status is the one that the repair would have.\n"},
+                    "gone, or -t selects nothing. Without --execute, the status is the one that "
+                    "the repair would have.\n"},
     {0},
 };
 

@@ -215,7 +215,8 @@ static int plan_and_execute(struct restore *r, krc_admin **target, krc_error *er
     KRC_TRY(cmd_open_admin(r->source.config, NULL, false, target, error));
     KRC_TRY(cmd_filter_and_match(&r->matches, cmd_wants, &r->source, r->options, error));
     KRC_TRY(krc_admin_plan_restore(*target, r->options, &r->plan, error));
-    cmd_report_unmatched(&r->matches, KRC_FOUND_RESTORE_UNPROVEN);
+    /* a standby outlives the topics of a pattern */
+    cmd_report_unmatched(&r->matches, r->is_standby ? KRC_FOUND_WARNING : KRC_FOUND_ERROR);
     if (!r->json && !(r->execute && cmd_is_quiet()))
         KRC_TRY(print_plan(r->plan, error));
     if (krc_restore_point_id(r->plan) >= 0)
@@ -305,7 +306,7 @@ static const struct cmd_flag from_flags[] = {
      .set = cmd_set_common},
     {0, "exclude", "TOPIC|^REGEX", "leave these topics out; repeatable", .set = set_option},
     {'p', "partition", "LIST", "select partitions: 0 or 0,3 or 0-7", .set = cmd_set_common,
-     .repeat = CMD_REPEAT_WARNS},
+     .repeat = CMD_REPEAT_REFUSED},
     {'o', "offset", "WHERE", "start at earliest (default), offset N or @TIME",
      .set = cmd_set_common},
     {0, "until", "WHERE",
@@ -432,8 +433,8 @@ static const struct cmd_note notes[] = {
     {"Exit status",
      "0 done, 1 failed, or the plan cannot be carried out, 2 wrong usage, 3 done, but the backup "
      "is missing records, the target has different records, transactions and groups disagree with "
-     "a "
-     "point, a group or a setting was not restored, or a standby's topic cannot be updated.\n"},
+     "a point, a group or a setting was not restored, a new topic has fewer replicas, or a "
+     "standby's topic or group cannot be updated.\n"},
     {0},
 };
 

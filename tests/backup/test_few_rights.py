@@ -76,7 +76,7 @@ def test_a_point_without_a_topics_settings_does_not_replace_one_with_them(s):
 def test_a_restore_warns_if_a_replays_point_lacks_settings(s):
     s.source.tell("deny DescribeConfigs b")
     krc(*s.replay_words(), status=3)
-    assert "lacks the settings of topic b" in s.restore("--point", "latest", status=0).stderr
+    assert "lacks the settings of topic b" in s.restore("--point", "latest", status=3).stderr
     s.restore("--point", "latest", "--strict", status=3)
 
 

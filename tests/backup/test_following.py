@@ -189,21 +189,21 @@ def test_a_group_that_was_moved_in_any_partition_is_not_rewound(s):
     s.target.tell("commit", *A1, 2)
     before = s.target.dump()
     for _ in range(2):
-        assert "further on" in follow(s)
+        assert "further on" in follow(s, status=3)
         assert s.target.dump() == before
 
 
 @pytest.mark.parametrize(("place", "cure"), [(A0, "--to-offset 1"), (A1, "delete"), (B0, "delete")])
-def test_an_offset_that_skips_records_is_unproven(s, place, cure):
+def test_an_offset_that_skips_records_gives_status_3(s, place, cure):
     s.cluster.commit(A0, 1)
     update(s)
     s.target.tell("commit", *place, 2)
     s.produce_everywhere()
     s.back_up()
-    dry_run = [w for w in words(s, "--standby", "--strict") if w != "--execute"]
+    dry_run = [w for w in words(s, "--standby") if w != "--execute"]
     assert cure in krc(*dry_run, status=3).stderr
-    (said,) = follow(s, "-q").splitlines()
-    assert cure in said and cure in follow(s, "--strict", status=3)
+    (said,) = follow(s, "-q", status=3).splitlines()
+    assert cure in said
     krc(*said.rpartition(": krc ")[2].split(), "-b", s.target.address, status=0)
     assert follow(s, "-q", "--strict") == ""
     assert_equal(s)
@@ -217,7 +217,7 @@ def test_harmless_offsets_that_the_backup_lacks(s):
     for _ in range(2):
         assert update(s, "-q", "--strict") == ""
     s.target.tell("commit", *A1, 2)
-    assert "none in the backup" in follow(s)
+    assert "none in the backup" in follow(s, status=3)
     s.source.tell("commit", *A0, -1)  # now only the standby has the group
     assert update(s, "-q", "--strict") == ""
 
@@ -226,9 +226,9 @@ def test_a_topic_that_is_restored_anew_does_not_change_the_verdict_on_a_group(s)
     s.cluster.commit(A0, 1)
     update(s)
     s.target.tell("commit", *A0, 2)
-    said = follow(s, "-q")
+    said = follow(s, "-q", status=3)
     s.target.tell("delete b")
-    assert "further on" in said and follow(s, "-q") == said
+    assert "further on" in said and follow(s, "-q", status=3) == said
     assert_equal(s, "b")
 
 
@@ -266,7 +266,7 @@ def test_a_group_is_rewound_only_to_the_log_start(s):
     s.target.tell("trim", *A0, 2)
     s.cluster.commit(A0, 0)
     s.back_up()
-    done = krc(*words(s, "--standby", "-J"), status=0)
+    done = krc(*words(s, "--standby", "-J"), status=3)
     assert "retention has deleted" in done.stderr
     assert json.loads(done.stdout.splitlines()[-1])["offset"] == 2
     s.target.tell("delete a")
@@ -284,9 +284,9 @@ def test_a_longer_retention_that_arrives_too_late(s, name, flags):
     s.target.tell("trim", *A0, 2)
     assert update(s, "-q", "--strict", "--saved-retention") == ""
     s.cluster.configure("a", name, LONG)
-    assert "topic a has lost records" in update(s, "-q", *flags)
+    assert "topic a has lost records" in update(s, "-q", *flags, status=3)
     if name == "retention.ms":
-        follow(s, "--strict", *flags, status=3)
+        follow(s, *flags, status=3)
     s.target.tell("delete a")
     assert follow(s, "-q", "--strict", *flags) == ""
     assert_equal(s)
@@ -398,7 +398,7 @@ def test_a_key_that_retention_has_deleted_is_no_missed_tombstone(s, side):
     begin(s)
     getattr(s, side).tell("trim", *B0, 2)
     force_full_copy(s, "x")
-    follow(s)
+    follow(s, status=3 if side == "target" else 0)  # the original still keeps those records
     assert s.target.dump()["b"][1][0][0][-1] == s.cluster.log(B0).records()[-1]
 
 

@@ -156,5 +156,5 @@ def test_compaction_is_no_warning_if_the_saved_topic_had_it(s: Scene) -> None:
     for topic in "a", "b":
         s.target.tell("create", topic, len(s.source.dump()[topic][1]))
         s.target.tell("set", topic, "cleanup.policy compact")
-    said = krc(*s.restore_words("-q"), status=0).stderr
+    said = krc(*s.restore_words("-q", "--force"), status=0).stderr
     assert "topic a is compacted" in said and "topic b is compacted" not in said

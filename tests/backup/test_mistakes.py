@@ -13,8 +13,7 @@ def test_status_requires_each_pattern(s):
 
 def test_a_restore_names_a_pattern_that_selects_nothing(s):
     s.back_up()
-    assert "-t ^c selects nothing" in s.restore("-qta", "-t", "^c", status=0).stderr
-    s.restore("-ta", "-t", "^c", "--strict", status=3)
+    assert "-t ^c selects nothing" in s.restore("-qta", "-t", "^c", status=1).stderr
     assert "selects nothing" not in s.restore("-ta", "-t^a", "-t^b", "--strict", status=0).stderr
     assert "selects nothing" not in s.restore("-ta", "-t^b", "--exclude", "b", status=0).stderr
 
@@ -22,8 +21,7 @@ def test_a_restore_names_a_pattern_that_selects_nothing(s):
 @pytest.mark.parametrize("typo", ["c", "^c"])
 def test_so_does_a_repair(s, typo):
     s.back_up()
-    assert f"-t {typo} selects nothing" in s.repair("-qta", "-t", typo, status=0).stderr
-    s.repair("-ta", "-t", typo, "--strict", status=3)
+    assert f"-t {typo} selects nothing" in s.repair("-qta", "-t", typo, status=3).stderr
     s.repair("-ta", "-t", "^b", "--strict", status=0)
 
 
@@ -38,8 +36,8 @@ def test_wrong_paths_are_blamed(s):
     s.back_up()
     assert "cannot find" in s.restore("--as-it-was", archive=s.folder / "typo", status=1).stderr
     assert "name no store" in s.repair("--store", s.folder / "typo.db", status=1).stderr
-    done = krc("backup", "-b", s.source.address, "--to", "s3:/bucket/prefix", status=1)
-    assert "for a bucket use --to s3://" in done.stderr
+    done = krc("backup", "-b", s.source.address, "--to", "s3:/bucket/prefix", status=2)
+    assert "for a bucket, use --to s3://" in done.stderr
 
 
 def test_a_group_needs_join(s):
@@ -50,7 +48,7 @@ def test_a_group_needs_join(s):
 def test_a_prune_names_a_pattern_that_selects_nothing(s):
     s.back_up()
     words = "prune", s.archive, "--before", "@-1d", "-ta"
-    assert "-t ^c selects nothing" in krc(*words, "-t^c", status=0).stderr
+    assert "-t ^c selects nothing" in krc(*words, "-t^c", status=3).stderr
     assert "selects nothing" not in krc(*words, "-t^b", status=0).stderr
 
 
@@ -66,8 +64,7 @@ def test_a_missing_partition_is_not_taken_for_a_missing_topic(s):
     for selection in ["-ta:7"], ["-ta", "-p7"], ["-ta:0,7"]:
         assert "no partition a-7" in s.restore(*selection, status=1).stderr
     assert "named partitions of topic a" in krc("status", s.archive, "-ta:0,7", status=3).stdout
-    assert "no partition a-7" in s.repair("-qta:0,7", status=0).stderr
-    s.repair("-ta:0,7", "--strict", status=0)
+    assert "no partition a-7" in s.repair("-qta:0,7", status=1).stderr
     assert "in the selected partitions" in s.repair("-ta:0,1", "--strict", status=0).stderr
 
 

@@ -70,21 +70,23 @@ def test_as_it_was_deletes_nothing_without_force(s):
 
 
 @pytest.mark.parametrize(("limit", "replicas"), [("shrink", "1"), ("dictate-replicas", "-1")])
-def test_lost_replicas_are_unproven_until_they_are_chosen(s, limit, replicas):
+def test_lost_replicas_are_reported_until_they_are_chosen(s, limit, replicas):
     s.back_up()
     s.target.tell(limit)
-    assert "had 2 replicas" in plan(s, "--strict", status=3)
+    status = 3 if replicas > 0 else 0  # the target's default may be enough
+    assert "had 2 replicas" in plan(s, status=status)
     plan(s, "--replication-factor", 0, status=2)
-    for flags in (), ("--strict", "--replication-factor", replicas):
-        s.check_restore(*flags)
-        assert s.target.tell("replicas a") == replicas
+    s.restore(status=status)
+    assert s.target.tell("replicas a") == replicas
+    s.check_restore("--replication-factor", replicas)
+    assert s.target.tell("replicas a") == replicas
 
 
-def test_an_existing_topic_with_another_policy_is_unproven(s):
+def test_an_existing_topic_with_another_policy_is_refused(s):
     s.back_up()
     s.target.tell("create b 1")
-    assert "the only value of a key" in plan(s)
-    plan(s, "--strict", status=3)
+    assert "the only value of a key" in plan(s, status=1)
+    plan(s, "--force")
 
 
 @pytest.mark.parametrize(("name", "status"), [("message.format.version", 0), ("unknown", 3)])
@@ -146,7 +148,7 @@ def test_a_start_among_transactions_is_unproven(s):
 
 def test_an_exclusion_that_matches_nothing_is_named(s):
     s.back_up()
-    said = plan(s, "--exclude", "b", "--exclude", "typo")
+    said = plan(s, "--exclude", "b", "--exclude", "typo", status=1)
     assert "--exclude typo matches no" in said and "--exclude b" not in said
 
 

@@ -143,7 +143,8 @@ def test_a_map_gets_a_warning_just_if_it_would_mean_other_records(m, seed):
         m.source.tell("commit", *PLACE, here[first], metadata)
         assert (DROPPED in m.migrate()) == shifts(there, first, last)
     m.back_up()
-    assert m.restore(status=0).stderr.count(WARNING) == shifts(range(30), first, last)
+    m.restore(status=0)
+    assert m.committed()[1] == ("" if shifts(range(30), first, last) else metadata)
 
 
 def test_a_copy_that_is_behind(m):
@@ -185,18 +186,18 @@ def test_a_migration_drops_a_map_that_does_not_fit(m):
 
 
 @pytest.mark.parametrize("has_store", [False, True])
-def test_a_restore_drops_metadata_also_after_its_commit(m, has_store):
+def test_a_restore_drops_a_misplaced_map_also_after_its_commit(m, has_store):
     m.fill(m.cluster, range(6))
     m.source.tell("commit", *PLACE, 7, BIT_SET)
     m.back_up()
-    line = m.restore_words(*["--store", m.folder / "db"] * has_store)
-    plan = ["--dry-run" if word == "--execute" else word for word in line]
-    for words in plan, line, line:
-        assert "run again with --drop-metadata" in krc(*words, "-q", status=0).stderr
-    assert m.committed() == (6, BIT_SET)
-    for words in (*line, "--drop-metadata"), line:
-        assert WARNING not in krc(*words, status=0).stderr
-        assert m.committed() == (6, "")
+    line = m.restore_words("-q", *["--store", m.folder / "db"] * has_store)
+    own = maps_of(5)[0]
+    assert not krc(*line, status=0).stderr
+    assert m.committed() == (6, "")
+    for found, flags, left in (BIT_SET, [], ""), (own, [], own), (own, ["--drop-metadata"], ""):
+        m.target.tell("commit", *PLACE, 6, found)
+        assert not krc(*line, *flags, status=0).stderr
+        assert m.committed() == (6, left)
 
 
 def test_the_markers_of_a_restore_shift_a_map(m):
@@ -205,7 +206,8 @@ def test_the_markers_of_a_restore_shift_a_map(m):
     m.back_up()
     line = [word for word in m.restore_words() if word != "--no-transactions"]
     krc(*line, "--until", 10, "--no-groups", status=0)
-    assert WARNING in krc(*line, status=0).stderr
+    krc(*line, status=0)
+    assert m.committed() == (7, "")
 
 
 def test_a_translated_export(m):

@@ -175,7 +175,8 @@ def check_single_runs(site, archives):
             done.expect(3).expect_word(point["reason"])
             verdict["skipped"].pop("carts", None)  # may be torn; no group has a say in that
             check(f"{archive} errs toward processing again", verdict["skipped"] or None)
-    site.restore(archives[0], "--topic-prefix", "all.").expect(3).expect_word("--point")
+    done = site.restore(archives[0], "--point", "none", "--topic-prefix", "all.")
+    done.expect(3).expect_word("--point")
     check("the judge sees the lack of a point", None if site.judge("all.")["skipped"] else "no")
 
 

@@ -87,7 +87,7 @@ class Cases:
     def check_broker_that_is_down(self):
         krc(*self.words("old", "--execute", "--map-topic", "old=two", "--replication-factor", 2))
         self.back_up("two")
-        words = self.words("two", "--topic-prefix", "copy.", "--strict")
+        words = self.words("two", "--topic-prefix", "copy.")
         run(*words).expect(0)
         self.cluster.brokers[2].stop()
         run(*words).expect(3).expect_word("had 2 replicas, and gets 1")

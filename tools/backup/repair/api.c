@@ -65,14 +65,14 @@ static int leave_unselected(struct krc_repairing *r)
     return KRC_OK;
 }
 
-static int report_unknown_partition(struct krc_repairing *r)
+static int refuse_unknown_partition(struct krc_repairing *r)
 {
     const struct krc_committed *row;
     for (size_t i = 0; (row = krc_committed_at(krc_options_selection(r->options), i)) != NULL; i++)
         if (row->partition != KRC_ALL_PARTITIONS &&
             krc_partition_map_find(&r->by_name, row->topic, row->partition) == NULL)
-            return KRC_REPAIR_FINDS(
-                r, WARNING, KRC_IN_PARTITION(row->topic, row->partition),
+            return krc_fail(
+                r->error, KRC_E_NOT_FOUND,
                 "%s has no partition %s-%d: krc topics -d lists the partitions that it has",
                 r->storage->location, row->topic, (int)row->partition);
     return KRC_OK;
@@ -92,7 +92,7 @@ static int repair_archive(struct krc_repairing *r, const char *archive, struct k
     KRC_TRY(krc_repair_list_histories(r));
     KRC_TRY(krc_repair_read_points(r));
     KRC_TRY(leave_unselected(r));
-    KRC_TRY(report_unknown_partition(r));
+    KRC_TRY(refuse_unknown_partition(r));
     KRC_TRY(krc_repair_set_damaged_aside(r));
     KRC_TRY(krc_repair_files(r));
     KRC_TRY(krc_repair_points(r));

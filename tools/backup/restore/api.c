@@ -181,6 +181,8 @@ static int open_and_plan(krc_restore *r)
     KRC_TRY(krc_config_set(r->config, "isolation.level", "read_committed", r->error));
     KRC_TRY(krc_config_set(r->config, "auto.offset.reset", "nearest", r->error));
     KRC_TRY(open_backup(r, named_by));
+    if (r->backup.needs_tails) /* the plan may be replaced */
+        r->findings.parent = &r->held;
     KRC_TRY(connect_to_target(r));
     KRC_TRY(krc_restore_resume_point(r));
     KRC_TRY(krc_input_list_parts(&r->backup, named_by, r->error));
@@ -267,6 +269,29 @@ static krc_restore *replan_if_mark_is_stale(krc_restore *marked)
     return is_stale ? newest : marked;
 }
 
+static bool is_blocked(const krc_restore *r)
+{
+    return krc_restore_conflicts_with_target(r) || r->needs_point || r->stuck_count > 0;
+}
+
+/* A restore that began without a point may have written records that the point does not have.
+ * Returns the plan that counts, and frees the other one. */
+static krc_restore *replan_if_begun_without_point(krc_restore *at_point)
+{
+    krc_options *options = NULL;
+    krc_restore *plain = NULL;
+    bool has_begun = false;
+    if (krc_options_copy(&options, at_point->options, NULL) >= 0 &&
+        krc_options_set(options, "point", "none", NULL) >= 0 &&
+        plan_restore(&plain, at_point->admin, options, false, NULL, NULL) >= 0 &&
+        !is_blocked(plain))
+        for (size_t i = 0; i < plain->topic_count; i++)
+            has_begun |= krc_restore_has_found_records(&plain->topics[i]);
+    krc_options_free(options);
+    krc_restore_free(has_begun ? at_point : plain);
+    return has_begun ? plain : at_point;
+}
+
 int krc_admin_plan_restore(krc_admin *target, const krc_options *options, krc_restore **restore,
                            krc_error *error)
 {
@@ -274,6 +299,8 @@ int krc_admin_plan_restore(krc_admin *target, const krc_options *options, krc_re
     int rc = plan_restore(&r, target, options, false, target->config->findings, error);
     if (rc >= 0 && r->newest_options != NULL && krc_restore_conflicts_with_target(r))
         r = replan_if_mark_is_stale(r);
+    else if (rc >= 0 && r->backup.needs_tails && r->resumed == NULL && is_blocked(r))
+        r = replan_if_begun_without_point(r);
     if (r != NULL)
         release_held_findings(r, target->config->findings);
     if (rc < 0)
@@ -324,8 +351,8 @@ static int execute(krc_restore *r)
     if (r->completed.id > 0) /* what that point has shown is lost once the checkpoints advance */
         KRC_TRY(krc_restore_record_groups(r));
     KRC_TRY(prepare_and_copy(r));
-    KRC_TRY(krc_restore_commit_groups(r));
     KRC_TRY(krc_restore_check_offset_maps(r));
+    KRC_TRY(krc_restore_commit_groups(r));
     KRC_TRY(krc_restore_configure_topics(r));
     KRC_TRY(krc_restore_unmark_point(r, NULL));
     return krc_restore_record_completion(r);

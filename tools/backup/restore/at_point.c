@@ -78,9 +78,17 @@ static int warn_of_old_point(struct krc_restore_input *b, krc_error *error)
             const struct krc_stored_file *file = &m->files[i].row;
             const struct krc_point_log *log =
                 krc_point_find_log(&b->point, file->topic, file->partition);
-            if (log != NULL && file->history >= log->history && file->last_offset >= log->until &&
-                file->max_time_ms > newest_ms)
-                newest_ms = file->max_time_ms;
+            if (log == NULL || file->history < log->history || file->last_offset < log->until)
+                continue;
+            newest_ms = krc_greatest(newest_ms, file->max_time_ms);
+            if (b->needs_tails && b->selects(b->selection, file->topic, file->partition))
+                return POINT_FINDING(
+                    LEFT_OUT, KRC_IN_TOPIC(file->topic),
+                    "records that are newer than point %lld are left out, as in topic %s, because "
+                    "only that point has the records after an open transaction; replay again with "
+                    "groups, or choose with %s latest or none",
+                    (long long)b->point.id, file->topic,
+                    krc_option_label(b->options, KRC_OPTION_POINT));
         }
     }
     long long minutes = (newest_ms - b->point.time_ms) / 60000;
@@ -323,6 +331,36 @@ int krc_input_find_gone_topics(struct krc_restore_input *b, krc_error *error)
     return KRC_OK;
 }
 
+/* A replay stops at an open transaction, so only its point has the records after that. */
+static bool has_records_only_in_point(const struct krc_restore_input *b)
+{
+    const struct krc_saved_point *point = &b->point;
+    for (const struct krc_point_log *log = point->logs; log < point->logs + point->log_count;
+         log++) {
+        bool is_lacking = log->tail.len > 0 && b->selects(b->selection, log->topic, log->partition);
+        for (size_t i = 0; is_lacking && i < b->archives->count; i++) {
+            const struct krc_manifest *m = b->archives->manifests[i];
+            const struct krc_manifest_history *h =
+                krc_manifest_find(m, log->topic, log->partition, INT32_MAX);
+            is_lacking = m->is_whole &&
+                         (h == NULL || (h->number <= log->history && h->account.to < log->until));
+        }
+        if (is_lacking)
+            return true;
+    }
+    return false;
+}
+
+/* Nobody has named a point, and it is not the archive's default. */
+static int consider_nearest_point(struct krc_restore_input *b, krc_error *error)
+{
+    KRC_TRY(load_nearest_point(b, error));
+    b->keeps_to_point = b->needs_tails = krc_option_text(b->options, KRC_OPTION_POINT) == NULL &&
+                                         !krc_input_has_range_or_history(b) &&
+                                         has_records_only_in_point(b);
+    return b->needs_tails ? warn_of_old_point(b, error) : KRC_OK;
+}
+
 int krc_input_choose_point(struct krc_restore_input *b, krc_error *error)
 {
     const char *choice = choice_of_point(b);
@@ -344,7 +382,7 @@ int krc_input_choose_point(struct krc_restore_input *b, krc_error *error)
         return load_last_point(b, b->given_point, -1, error);
     if (choice == NULL || *choice < '0' || *choice > '9')
         KRC_TRY(krc_input_check_newest_point(b, error));
-    return choice != NULL ? load_chosen_point(b, choice, error) : load_nearest_point(b, error);
+    return choice != NULL ? load_chosen_point(b, choice, error) : consider_nearest_point(b, error);
 }
 
 int krc_input_replace_point(struct krc_restore_input *b, int64_t id, krc_error *error)
@@ -374,16 +412,6 @@ int krc_input_apply_point(struct krc_restore_input *b, krc_error *error)
 
 /* ---- Settings -------------------------------------------------------------------------------- */
 
-static int warn_of_later_compaction(struct krc_restore_input *b, const char *topic,
-                                    const char *then, krc_error *error)
-{
-    return krc_report(b->findings, KRC_FOUND_RESTORE_UNPROVEN, KRC_IN_TOPIC(topic), error,
-                      "topic %s gets its last saved settings, so it will be compacted, "
-                      "which it %s at point %lld; to keep all its records, create it "
-                      "without compaction first",
-                      topic, then, (long long)b->point.id);
-}
-
 /* Points of 6632b9bf have no settings, and only the newest is known to go with the saved ones. */
 static int doubt_saved_settings(struct krc_restore_input *b, const char *topic, krc_error *error)
 {
@@ -392,7 +420,11 @@ static int doubt_saved_settings(struct krc_restore_input *b, const char *topic, 
         int64_t newest;
         KRC_TRY(krc_points_find(s, KRC_LAST_POINT, &newest, error));
         if (newest > b->point.id)
-            return warn_of_later_compaction(b, topic, "may not have been", error);
+            return POINT_FINDING(RESTORE_UNPROVEN, KRC_IN_TOPIC(topic),
+                                 "topic %s gets its last saved settings, so it will be compacted, "
+                                 "which it may not have been at point %lld; to keep all its "
+                                 "records, create it without compaction first",
+                                 topic, (long long)b->point.id);
     }
     return KRC_OK;
 }
@@ -401,25 +433,27 @@ int krc_input_adjust_settings(struct krc_restore_input *b, const struct krc_inpu
                               struct krc_saved_topic *saved, krc_error *error)
 {
     const struct krc_topic_settings *then = krc_point_settings(&b->point, part->in_point);
-    if (b->keeps_to_point && then != NULL) {
+    if (then != NULL) {
+        bool is_compacted_later = b->point.time_ms <= b->range.until_ms &&
+                                  krc_settings_compact(&saved->settings) &&
+                                  !krc_settings_compact(then);
+        if (!b->keeps_to_point && !is_compacted_later)
+            return KRC_OK;
         saved->settings.count = 0;
         for (size_t i = 0; i < then->count; i++)
             KRC_TRY(krc_settings_add(&saved->settings, then->list[i], error));
+        return KRC_OK;
     }
-    if (b->keeps_to_point && then == NULL && part->in_point != NULL && part->in_point->start >= 0 &&
-        krc_point_doubt_of(&b->point, part->topic) == NULL)
+    if (!b->keeps_to_point || part->in_point == NULL)
+        return KRC_OK;
+    if (part->in_point->start >= 0 && krc_point_doubt_of(&b->point, part->topic) == NULL)
         KRC_TRY(POINT_FINDING(
-            TARGET_WEAKER, KRC_IN_TOPIC(part->topic),
+            SETTINGS_MISSING, KRC_IN_TOPIC(part->topic),
             "point %lld lacks the settings of topic %s, so check the settings of the restored "
             "topic; to save them, a backup needs DescribeConfigs on the topic",
             (long long)b->point.id, part->topic));
-    if (part->in_point == NULL || !krc_settings_compact(&saved->settings))
-        return KRC_OK;
-    if (then == NULL)
-        return b->keeps_to_point ? doubt_saved_settings(b, part->topic, error) : KRC_OK;
-    return krc_settings_compact(then) || b->point.time_ms > b->range.until_ms
-               ? KRC_OK
-               : warn_of_later_compaction(b, part->topic, "was not", error);
+    return krc_settings_compact(&saved->settings) ? doubt_saved_settings(b, part->topic, error)
+                                                  : KRC_OK;
 }
 
 /* ---- Groups ---------------------------------------------------------------------------------- */

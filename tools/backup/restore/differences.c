@@ -7,6 +7,7 @@
 #include "backup/restore/differences.h"
 
 #include "admin/settings/describe.h"
+#include "backup/restore/archived.h"
 #include "backup/restore/settings.h"
 #include "consumer/private.h"
 
@@ -133,7 +134,7 @@ static int compare_replica_counts(krc_restore *r, const struct krc_restore_topic
     int had = t->saved.replicas, gets = replicas_in_target(r, t);
     if (gets < 1 && had > 1 && asked == 0 && krc_restore_creates(t))
         return KRC_REPORT(
-            r, TARGET_WEAKER, KRC_IN_TOPIC(t->name),
+            r, TARGET_DIFFERS, KRC_IN_TOPIC(t->name),
             "topic %s had %d replicas, and gets the target's default; to accept that, use %s -1",
             t->to_name, had, label);
     if (asked > 0 && gets > 0 && gets != asked)
@@ -146,14 +147,15 @@ static int compare_replica_counts(krc_restore *r, const struct krc_restore_topic
         return KRC_REPORT(r, NOTE, KRC_IN_TOPIC(t->name),
                           "topics that had a replication factor of %d get %d in the target", had,
                           gets);
-    return KRC_REPORT(r, TARGET_WEAKER, KRC_IN_TOPIC(t->name),
-                      "topic %s had %d replicas, and gets %d, %s, or accept that with %s %d",
-                      t->to_name, had, gets,
-                      !krc_restore_creates(t)
-                          ? "because the topic already exists; reassign its partitions"
-                      : t->replicas == gets ? "one for each broker that is up; start the others"
-                                            : "as the target dictates; change its policy",
-                      label, gets);
+    return krc_report(
+        &r->findings, krc_restore_creates(t) ? KRC_FOUND_TARGET_WEAKER : KRC_FOUND_TARGET_DIFFERS,
+        KRC_IN_TOPIC(t->name), r->error,
+        "topic %s had %d replicas, and gets %d, %s, or accept that with %s %d", t->to_name, had,
+        gets,
+        !krc_restore_creates(t) ? "because the topic already exists; reassign its partitions"
+        : t->replicas == gets   ? "one for each broker that is up; start the others"
+                                : "as the target dictates; change its policy",
+        label, gets);
 }
 
 static int check_in_sync_replicas(krc_restore *r, const struct krc_restore_topic *t)
@@ -168,21 +170,57 @@ static int check_in_sync_replicas(krc_restore *r, const struct krc_restore_topic
                       t->to_name, needs);
 }
 
-static int compare_policy(krc_restore *r, const struct krc_restore_topic *t)
+/* NULL: unknown.  Without saved settings, the replay's note or a record without a key may tell. */
+static const char *original_policy(const struct krc_restore_topic *t)
 {
-    static const char *const ways[][2] = {
-        {"delete", "retention may remove the only value of a key"},
-        {"compact", "compaction will keep only the last record of each key"}};
     const struct krc_topic_setting *saved = krc_settings_find(&t->saved.settings, "cleanup.policy");
-    for (size_t i = 0; saved != NULL && i < sizeof ways / sizeof *ways; i++)
-        if (krc_settings_contain(t->converges ? &t->wanted : &t->settings, saved->name,
-                                 ways[i][0]) &&
-            strstr(saved->value, ways[i][0]) == NULL)
-            KRC_TRY(KRC_REPORT(r, TARGET_WEAKER, KRC_IN_TOPIC(t->name),
-                               "topic %s exists with another cleanup policy, so %s; set its "
-                               "cleanup.policy to \"%s\"",
-                               t->to_name, ways[i][1], saved->value));
-    return KRC_OK;
+    if (saved != NULL)
+        return saved->value;
+    for (const struct krc_restore_partition *p = t->partitions; p < t->partitions + t->count; p++) {
+        const struct krc_log_place *place = p->part->place;
+        enum krc_stored_policy stored = place != NULL && place->provider != NULL
+                                            ? krc_archived(place)->history->policy
+                                            : KRC_POLICY_UNKNOWN;
+        if (stored == KRC_POLICY_COMPACT) /* perhaps with "delete" */
+            return NULL;
+        if (stored == KRC_POLICY_DELETE || p->part->keys == KRC_KEYS_LACKING)
+            return "delete";
+    }
+    return NULL;
+}
+
+/* NULL: the target's policy removes nothing that the original's kept. */
+static const char *harm_of_policy(const struct krc_topic_settings *target, const char *original)
+{
+    bool has_limit = !krc_settings_have(target, "retention.ms", "-1") ||
+                     krc_settings_number(target, "retention.bytes") >= 0;
+    if (krc_settings_compact(target) && strstr(original, "compact") == NULL)
+        return "compaction will keep only the last record of each key";
+    if (krc_settings_contain(target, "cleanup.policy", "delete") && has_limit &&
+        strstr(original, "delete") == NULL)
+        return "retention may remove the only value of a key";
+    return NULL;
+}
+
+/* A restore that has begun is finished, because a refusal would not protect its records. */
+int krc_restore_compare_policy(krc_restore *r, const struct krc_restore_topic *t)
+{
+    const char *original = original_policy(t);
+    const char *harm = original != NULL
+                           ? harm_of_policy(t->converges ? &t->wanted : &t->settings, original)
+                           : NULL;
+    if (harm == NULL)
+        return KRC_OK;
+    enum krc_found kind = KRC_FOUND_TARGET_DIFFERS;
+    if (!r->forces && krc_restore_has_found_records(t))
+        kind = KRC_FOUND_TARGET_WEAKER;
+    else if (!r->forces && krc_restore_lacks_records(t))
+        kind = KRC_FOUND_TARGET_REFUSES;
+    return krc_report(&r->findings, kind, KRC_IN_TOPIC(t->name), r->error,
+                      "topic %s exists with another cleanup policy, so %s; set its cleanup.policy "
+                      "to \"%s\", or accept that with %s, which also rewinds groups that are "
+                      "further on in the target",
+                      t->to_name, harm, original, r->force_label);
 }
 
 /* ---- All topics ------------------------------------------------------------------------------ */
@@ -190,11 +228,8 @@ static int compare_policy(krc_restore *r, const struct krc_restore_topic *t)
 /* A standby's first run has reported the differences of its topics. */
 static int compare_each_topic(krc_restore *r, const struct broker_settings *broker)
 {
-    bool is_standby = false;
-    for (size_t i = 0; i < r->count; i++)
-        is_standby |= krc_has_checkpoint(r->partitions[i].part);
+    bool is_standby = krc_input_has_checkpoints(&r->backup);
     for (const struct krc_restore_topic *t = r->topics; t < r->topics + r->topic_count; t++) {
-        KRC_TRY(compare_policy(r, t));
         if (krc_restore_creates(t) || !is_standby)
             KRC_TRY(compare_replica_counts(r, t));
         if (krc_restore_creates(t)) {

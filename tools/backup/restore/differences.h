@@ -7,11 +7,11 @@
 
 #include "backup/restore/restore.h"
 
-/*
- * Compares replicas, cleanup policies and inherited settings for the plan, once the progress is
- * known.
- */
+/* Compares replicas and inherited settings for the plan, once the progress is known. */
 int krc_restore_compare_topics(krc_restore *r) KRC_MUST_USE;
+
+/* Refuses an existing topic whose cleanup policy would remove records that the original kept. */
+int krc_restore_compare_policy(krc_restore *r, const struct krc_restore_topic *t) KRC_MUST_USE;
 
 /* Compares the settings that an existing topic inherits from its brokers. */
 int krc_restore_compare_inherited(krc_restore *r, const struct krc_restore_topic *t) KRC_MUST_USE;

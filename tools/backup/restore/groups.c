@@ -7,7 +7,6 @@
 #include "admin/calls.h"
 #include "admin/committed.h"
 #include "admin/groups/group_cluster.h"
-#include "admin/groups/offset_map.h"
 #include "backup/restore/moved_groups.h"
 #include "backup/restore/services.h"
 #include "backup/restore/standby.h"
@@ -70,9 +69,8 @@ static int check_first_unread(krc_restore *r, const struct krc_restore_topic *t,
     bool is_purged = krc_saved_is_purged(&t->saved, t->name);
     if (row->offset >= lacks_until || start >= lacks_until || (start < 0 && !is_purged))
         return KRC_OK;
-    return krc_report(
-        &r->findings, is_purged ? KRC_FOUND_NOT_CONSISTENT : KRC_FOUND_RESTORE_UNPROVEN,
-        KRC_IN_PARTITION(t->name, row->partition, .group = row->group), r->error,
+    return KRC_REPORT(
+        r, NOT_CONSISTENT, KRC_IN_PARTITION(t->name, row->partition, .group = row->group),
         "group %s skips records of %s-%d: it was at offset %lld, but the backup begins at %lld",
         row->group, t->name, (int)row->partition, (long long)row->offset,
         (long long)part->saved_from);
@@ -159,7 +157,6 @@ static int read_group(struct group_set *w, struct target_group *g)
         const struct krc_committed *old =
             krc_committed_find(w->offsets, c->group, c->topic, c->partition);
         c->old_offset = old == NULL ? -1 : old->offset;
-        g->rows[i].had_metadata = old != NULL && old->metadata != NULL && old->metadata[0] != '\0';
         g->rows[i].exists = group != NULL;
         g->rows[i].reads_original =
             krc_committed_find(w->offsets, c->group, g->rows[i].topic->name, c->partition) != NULL;
@@ -198,7 +195,7 @@ static int check_group(struct group_set *w, struct target_group *g)
                      "group %s has members in the target; stop them, or it cannot be restored", id);
 }
 
-static int64_t translate(const struct krc_restore_group *g)
+int64_t krc_restore_translate(const struct krc_restore_group *g)
 {
     const struct krc_restore_partition *p = g->partition;
     const struct krc_group_stop key = {.source = g->source};
@@ -210,13 +207,14 @@ static int64_t translate(const struct krc_restore_group *g)
 /* Below the log start, auto.offset.reset might skip the records that a standby still has. */
 static int64_t offset_to_commit(const krc_restore *r, const struct krc_restore_group *g)
 {
-    return krc_greatest(translate(g), r->follows ? g->partition->log_start : 0);
+    return krc_greatest(krc_restore_translate(g), r->follows ? g->partition->log_start : 0);
 }
 
 static int report_deleted_unread(krc_restore *r, const struct krc_restore_group *g)
 {
     const struct krc_point_log *log = g->partition->part->in_point;
-    if (g->next_offset == translate(g) || (log != NULL && g->saved->offset < log->start))
+    if (g->next_offset == krc_restore_translate(g) ||
+        (log != NULL && g->saved->offset < log->start))
         return KRC_OK;
     KRC_TRY(KRC_REPORT(r, TARGET_WEAKER, KRC_IN_TOPIC(g->topic->name),
                        "topic %s lacks records in the standby that a group still needs",
@@ -251,6 +249,16 @@ static bool may_rewind(const krc_restore *r, const struct krc_restore_group *g)
     return r->forces || (r->follows && is_unmoved(g));
 }
 
+/* A map that the group's consumers have committed in the target fits there. */
+static bool has_unwanted_metadata(const krc_restore *r, const struct krc_restore_group *g,
+                                  const struct krc_committed *old)
+{
+    if (old == NULL || old->metadata == NULL || old->metadata[0] == '\0')
+        return false;
+    return r->drops_metadata ||
+           (g->has_misplaced_map && strcmp(old->metadata, g->saved->metadata) == 0);
+}
+
 /* Its consumers may have continued since an earlier run.  Without members an offset expires, so an
  * unchanged one is committed again, as it is. */
 static int add_change(struct group_set *w, struct krc_restore_group *g, int members,
@@ -262,7 +270,9 @@ static int add_change(struct group_set *w, struct krc_restore_group *g, int memb
     c->status = c->old_offset == c->new_offset                       ? KRC_CHANGE_APPLIED_EARLIER
                 : c->old_offset > c->new_offset && !may_rewind(r, g) ? KRC_CHANGE_AHEAD
                                                                      : KRC_CHANGE_PLANNED;
-    if (c->status == KRC_CHANGE_APPLIED_EARLIER && r->drops_metadata && g->had_metadata)
+    const struct krc_committed *old =
+        krc_committed_find(w->offsets, c->group, c->topic, c->partition);
+    if (c->status == KRC_CHANGE_APPLIED_EARLIER && has_unwanted_metadata(r, g, old))
         c->status = KRC_CHANGE_PLANNED;
     if (c->status == KRC_CHANGE_AHEAD && r->follows)
         return krc_restore_report_moved_group(r, g, c->new_offset);
@@ -274,13 +284,12 @@ static int add_change(struct group_set *w, struct krc_restore_group *g, int memb
                           c->group, c->topic, r->force_label);
     if (c->status != KRC_CHANGE_PLANNED && members > 0)
         return KRC_OK;
-    const struct krc_committed *same =
-        c->status == KRC_CHANGE_PLANNED
-            ? NULL
-            : krc_committed_find(w->offsets, c->group, c->topic, c->partition);
+    const struct krc_committed *same = c->status == KRC_CHANGE_PLANNED ? NULL : old;
     struct krc_commit_entry *entry = &commit->entries[commit->count++];
-    const char *metadata = r->drops_metadata ? "" : (same != NULL ? same : g->saved)->metadata;
-    KRC_TRY(krc_restore_mark_service(r, g, translate(g), &w->arena, &metadata));
+    const char *metadata = same != NULL                                ? same->metadata
+                           : r->drops_metadata || g->has_misplaced_map ? ""
+                                                                       : g->saved->metadata;
+    KRC_TRY(krc_restore_mark_service(r, g, krc_restore_translate(g), &w->arena, &metadata));
     *entry = (struct krc_commit_entry){
         krc_topic_with_partition(&r->client->cluster.metadata, c->topic, c->partition),
         c->partition, c->new_offset, .epoch = same != NULL ? same->leader_epoch : -1};
@@ -468,7 +477,7 @@ static bool is_original(const struct krc_restore_topic *t)
            krc_same_or_unknown(id, &t->facts.id);
 }
 
-static bool is_translated(const struct krc_restore_group *g)
+bool krc_restore_is_translated(const struct krc_restore_group *g)
 {
     const struct krc_restore_partition *p = g->partition;
     return g->topic->facts.partitions > 0 &&
@@ -479,7 +488,7 @@ static bool is_translated(const struct krc_restore_group *g)
 /* A group cannot be ahead of records that the target still lacks. */
 static bool will_stay_ahead(const krc_restore *r, const struct krc_restore_group *g)
 {
-    return is_translated(g) && g->change.old_offset > offset_to_commit(r, g);
+    return krc_restore_is_translated(g) && g->change.old_offset > offset_to_commit(r, g);
 }
 
 static int report_rewind(krc_restore *r, const struct krc_restore_group *g)
@@ -536,63 +545,6 @@ int krc_restore_check_groups_ahead(krc_restore *r)
             "has made of the records in between (its output); krc offsets reset moves only this "
             "group, whereas %s rewinds it and every other group that is ahead",
             g->change.group, g->topic->to_name, lost->to_name, r->force_label));
-    }
-    return KRC_OK;
-}
-
-/* ---- Offset maps ----------------------------------------------------------------------------- */
-
-static bool keeps_saved_metadata(const krc_restore *r, const struct krc_restore_group *g)
-{
-    if (r->drops_metadata || g->change.warning != NULL)
-        return false;
-    if (will_stay_ahead(r, g))
-        return may_rewind(r, g) || g->change.status == KRC_CHANGE_APPLIED;
-    return g->had_metadata || !is_translated(g) || g->change.old_offset != translate(g);
-}
-
-static int add_saved_to_spacing(void *spacing, const struct krc_batch_header *header,
-                                const struct krc_record *record, krc_error *error)
-{
-    (void)header, (void)error;
-    krc_spacing_add(spacing, record);
-    return 0;
-}
-
-/* If the restore ends within the map, the rest of the map would apply to new records. */
-static int is_saved_map_misplaced(krc_restore *r, const struct krc_restore_group *g)
-{
-    const struct krc_input_part *part = g->partition->part;
-    struct krc_spacing copy = {0};
-    KRC_TRY(krc_offset_map_span(g->saved->metadata, &copy.span, r->error));
-    int64_t saved_span = krc_least(copy.span, part->until - g->source);
-    if (saved_span <= 0 || g->source != g->saved->offset ||
-        (saved_span < copy.span && krc_input_range_has_end(&r->backup.range)))
-        return copy.span > 0;
-    if (is_translated(g)) {
-        copy.from = translate(g);
-        KRC_TRY(krc_spacing_read_copy(&copy, r->logs, g->change.topic, part->partition, r->error));
-    }
-    struct krc_spacing saved = {g->source, saved_span, .copied = copy.copied};
-    KRC_TRY(krc_input_read_range(&r->backup, part,
-                                 (struct krc_offset_range){g->source, g->source + saved_span},
-                                 add_saved_to_spacing, &saved, r->error));
-    return krc_spacing_differs(&saved, &copy);
-}
-
-int krc_restore_check_offset_maps(krc_restore *r)
-{
-    for (size_t i = 0; i < r->group_count; i++) {
-        const struct krc_restore_group *g = &r->groups[i];
-        const struct krc_change *c = &g->change;
-        int rc =
-            keeps_saved_metadata(r, g) ? krc_doubt_if_unreadable(is_saved_map_misplaced(r, g)) : 0;
-        if (rc == 1)
-            rc = KRC_REPORT(r, OFFSET_UNPROVEN,
-                            KRC_IN_PARTITION(g->topic->name, c->partition, .group = c->group),
-                            KRC_OFFSET_MAP_WARNING, c->group, c->topic, (int)c->partition,
-                            r->metadata_label);
-        KRC_TRY(rc);
     }
     return KRC_OK;
 }

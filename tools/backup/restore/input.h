@@ -148,6 +148,8 @@ struct krc_restore_input {
     /* The restore point (at_point.h).  Its id is 0 if no point is loaded. */
     struct krc_saved_point point;
     bool keeps_to_point, has_sought_point;
+    /* Nobody has asked for the point, but a replay has saved some of its records only there. */
+    bool needs_tails;
     /* The topics that the newest restore point no longer has.  The list is filled only if this
      * point was chosen by default. */
     struct krc_gone_topics gone;
@@ -181,6 +183,15 @@ struct krc_restore_input {
         struct krc_source *source;
     } parked[KRC_PARKED_MAX];
 };
+
+/* Whether the store has recorded an earlier restore of any partition. */
+static inline bool krc_input_has_checkpoints(const struct krc_restore_input *backup)
+{
+    for (size_t i = 0; i < backup->count; i++)
+        if (krc_has_checkpoint(&backup->parts[i]))
+            return true;
+    return false;
+}
 
 /* Whether groups are to be restored.  Call it only while the plan is made. */
 static inline bool krc_input_wants_groups(const struct krc_restore_input *backup)

@@ -85,7 +85,8 @@ int krc_input_report_left_out(const struct krc_input_cursor *ended, krc_error *e
     if (out.records == 0 && !out.is_lower_bound)
         return KRC_OK;
     return krc_report(
-        b->findings, KRC_FOUND_WARNING, KRC_IN_PARTITION(part->topic, part->partition), error,
+        b->findings, out.records > 0 ? KRC_FOUND_LEFT_OUT : KRC_FOUND_WARNING,
+        KRC_IN_PARTITION(part->topic, part->partition), error,
         "%s-%d: %s leaves out %lld earlier records%s, because they come after a record whose "
         "timestamp is at or past that time; to include them, end at an offset",
         part->topic, (int)part->partition, krc_option_label(b->options, KRC_OPTION_UNTIL_MS),

@@ -1,7 +1,7 @@
 /*
  * Names the offsets that somebody has committed in a standby, each with the command that undoes it.
  *
- * They are only unproven, because the group's consumers may have processed the records there.
+ * They are not rewound, because the group's consumers may have processed the records there.
  */
 #include "backup/restore/moved_groups.h"
 
@@ -14,7 +14,7 @@ int krc_restore_report_moved_group(krc_restore *r, const struct krc_restore_grou
 {
     const struct krc_change *c = &g->change;
     return krc_report(
-        &r->findings, krc_note_if_interim(&r->backup, KRC_FOUND_OFFSET_UNPROVEN),
+        &r->findings, krc_note_if_interim(&r->backup, KRC_FOUND_NOT_CONSISTENT),
         KRC_IN_PARTITION(g->topic->name, c->partition, .group = c->group), r->error,
         "group %s is further on in %s-%d in the standby than in the backup, and would skip "
         "records; %s rewinds all such groups, or run this on the standby cluster: krc offsets "
@@ -58,7 +58,7 @@ static int report_extra_offset(krc_restore *r, const struct krc_restore_topic *t
     KRC_TRY(krc_restore_recall_group(r, &g));
     if (row->offset == g.own_offset || row->offset <= p->log_start)
         return KRC_OK;
-    return krc_report(&r->findings, krc_note_if_interim(&r->backup, KRC_FOUND_OFFSET_UNPROVEN),
+    return krc_report(&r->findings, krc_note_if_interim(&r->backup, KRC_FOUND_NOT_CONSISTENT),
                       KRC_IN_PARTITION(t->name, row->partition, .group = row->group), r->error,
                       "group %s has an offset in %s-%d in the standby but none in the backup, and "
                       "may skip records; run this on the standby cluster: krc offsets delete %s "

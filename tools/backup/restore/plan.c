@@ -143,8 +143,9 @@ static bool has_named(const struct krc_restore_input *b, const struct krc_commit
     return false;
 }
 
-/* With named topics, the others are not even listed, and only a point knows them. */
-static int warn_of_idle_exclusions(krc_restore *r)
+/* A misspelt exclusion would let its topic be restored, but a standby outlives the topics that it
+ * excludes.  With named topics, the others are not even listed, and only a point knows them. */
+static int check_exclusions(krc_restore *r)
 {
     const struct krc_saved_point *point = &r->backup.point;
     bool lists_all = krc_options_selection(r->options) == NULL;
@@ -156,10 +157,15 @@ static int warn_of_idle_exclusions(krc_restore *r)
             matches = krc_topic_filter_matches_at(&r->excluded, i, r->backup.parts[k].topic);
         for (size_t k = 0; !matches && k < point->log_count; k++)
             matches = krc_topic_filter_matches_at(&r->excluded, i, point->logs[k].topic);
-        if (!matches)
-            KRC_TRY(KRC_REPORT(r, WARNING, KRC_NOWHERE, "%s %s matches no topic of the %s",
-                               r->exclude_label, r->excluded.texts[i],
-                               lists_all ? "backup" : "restore point"));
+        if (matches)
+            continue;
+        krc_error why;
+        int rc = krc_fail(
+            &why, KRC_E_NOT_FOUND, "%s %s matches no topic of the %s: correct it, or leave it out",
+            r->exclude_label, r->excluded.texts[i], lists_all ? "backup" : "restore point");
+        if (!r->follows || !krc_input_has_checkpoints(&r->backup))
+            return krc_return(rc, &why, r->error);
+        KRC_TRY(KRC_REPORT(r, WARNING, KRC_NOWHERE, "%s", why.message));
     }
     return KRC_OK;
 }
@@ -348,6 +354,7 @@ static int check_target(krc_restore *r, struct krc_restore_topic *t)
         row->creates_topic = t->facts.partitions == 0;
         row->transactional_id = t->transactional_id;
     }
+    KRC_TRY(krc_restore_compare_policy(r, t));
     return krc_restore_check_topic(r, t);
 }
 
@@ -374,7 +381,6 @@ int krc_restore_make_plan(krc_restore *r)
     r->wants_saved_retention = krc_option_number(r->options, KRC_OPTION_SAVED_RETENTION);
     KRC_TRY(keep_label(r, KRC_OPTION_SAVED_RETENTION, &r->retention_label));
     r->drops_metadata = krc_option_number(r->options, KRC_OPTION_DROP_METADATA);
-    KRC_TRY(keep_label(r, KRC_OPTION_DROP_METADATA, &r->metadata_label));
     r->allows_members = krc_option_number(r->options, KRC_OPTION_ALLOW_MEMBERS);
     KRC_TRY(keep_label(r, KRC_OPTION_ALLOW_MEMBERS, &r->members_label));
     KRC_TRY(keep_label(r, KRC_OPTION_STANDBY, &r->standby_label));
@@ -385,7 +391,7 @@ int krc_restore_make_plan(krc_restore *r)
     KRC_TRY(krc_input_report_gone_topics(&r->backup, r->error));
     KRC_TRY(add_topics(r));
     KRC_TRY(check_names(r));
-    KRC_TRY(warn_of_idle_exclusions(r));
+    KRC_TRY(check_exclusions(r));
     KRC_TRY(r->backup.keeps_to_point ? krc_input_check_point(&r->backup, r->error)
                                      : krc_input_check_agreement(&r->backup, r->error));
     if (krc_input_wants_groups(&r->backup))

@@ -147,8 +147,8 @@ struct krc_restore {
     uint64_t admin_id;
     krc_config *config;
     /* `store_path` is NULL if there is no store. */
-    const char *store_path, *force_label, *exclude_label, *retention_label, *metadata_label,
-        *standby_label, *members_label;
+    const char *store_path, *force_label, *exclude_label, *retention_label, *standby_label,
+        *members_label;
     bool forces, wants_saved_retention, drops_metadata, allows_members, has_alter_api;
     bool follows; /* the option "standby" */
     /* The user has to name a point, so the plan must not be executed (earlier_point.h). */
@@ -422,14 +422,18 @@ struct krc_restore_group {
     int64_t source;
     /* In the target, the group has a committed offset under the topic's old name. */
     bool reads_original;
-    bool exists;       /* the target knows the group */
-    bool had_metadata; /* the offset that the group had in the target came with metadata */
+    bool exists;            /* the target knows the group */
+    bool has_misplaced_map; /* its saved metadata is an offset map that may not fit the target */
     /* The offsets that a restore with this store has committed last, and is about to commit; -1: none. */
     int64_t own_offset, next_offset;
     /* The group has members in the target, or somebody has moved it there in any partition. */
     bool is_in_use;
     bool has_members; /* in the target; it is set only in the first row of a group */
 };
+
+/* Returns the group's offset in the target.  It is final once krc_restore_is_translated is true. */
+int64_t krc_restore_translate(const struct krc_restore_group *g);
+bool krc_restore_is_translated(const struct krc_restore_group *g);
 
 /* Lists the groups, and fills each partition's `stops` with the committed offsets to translate. */
 int krc_restore_plan_groups(krc_restore *r) KRC_MUST_USE;
@@ -439,8 +443,10 @@ int krc_restore_plan_groups(krc_restore *r) KRC_MUST_USE;
 int krc_restore_check_groups_ahead(krc_restore *r) KRC_MUST_USE;
 int krc_restore_commit_groups(krc_restore *r) KRC_MUST_USE;
 
-/* Reports offset maps (admin/groups/offset_map.h) that mean other records in the target.  Call it
- * again after the copy, whose own transaction markers a plan cannot foresee. */
+/* ---- offset_maps.c --------------------------------------------------------------------------- */
+
+/* Sets each group's `has_misplaced_map`.  Call it again between the copy and the commits, because a
+ * plan cannot foresee the copy's own transaction markers. */
 int krc_restore_check_offset_maps(krc_restore *r) KRC_MUST_USE;
 
 /* ---- plan.c ---------------------------------------------------------------------------------- */

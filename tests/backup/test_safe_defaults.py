@@ -1,0 +1,181 @@
+"""By default, a prune or a restore destroys no record, and a backup is its owner's alone."""
+
+import stat
+import subprocess
+from pathlib import Path
+
+import logs
+import pytest
+from scene import Scene, krc
+
+A0, A1, B0 = ("a", 0), ("a", 1), ("b", 0)
+
+
+def replay(s: Scene, *more: object) -> None:
+    krc("replay", "-b", s.source.address, "-t", "^", "--to", s.archive, *more, status=0)
+
+
+def prune(archive: Path, *more: object, status: int = 0) -> str:
+    return krc("prune", archive, "--before", "@now", "--execute", "-q", *more, status=status).stderr
+
+
+def count_records(archive: Path, topic: str) -> int:
+    return len(krc("read", "-d", archive, "-t", topic, "-q", status=0).stdout.split())
+
+
+def replay_log(folder: Path, keys: list[bytes | None]) -> Path:
+    log = logs.write_log(folder / "log", [logs.Record(b"v", key) for key in keys], per_batch=1)
+    krc("replay", "-d", log, "--to", folder / "out", "--rotate", 1, status=0)
+    return folder / "out"
+
+
+# ---- Prunes
+
+
+def test_an_unknown_policy_spares_the_topic(tmp_path: Path) -> None:
+    archive = replay_log(tmp_path, [b"%d" % i for i in range(5)])
+    assert "--not-compacted" in prune(archive, status=3)
+    assert count_records(archive, "t") == 5
+    assert not prune(archive, "--not-compacted")
+    assert count_records(archive, "t") <= 1
+
+
+def test_a_record_without_a_key_proves_the_policy(tmp_path: Path) -> None:
+    archive = replay_log(tmp_path, [b"k", b"l", None, b"m", b"n"])
+    assert not prune(archive)
+    assert count_records(archive, "t") <= 1
+
+
+@pytest.mark.parametrize("has_journals", [False, True])
+@pytest.mark.parametrize("flags", [[], ["--not-compacted"]])
+def test_a_replay_stores_the_policy(s: Scene, flags: list[str], *, has_journals: bool) -> None:
+    if has_journals:
+        (s.archive / "_krc/commits").mkdir(parents=True)
+    s.cluster.configure("a", "cleanup.policy", "delete")
+    s.produce_everywhere("mn")
+    replay(s, "--rotate", 1)
+    assert not prune(s.archive, "-t", "a", *flags)
+    assert count_records(s.archive, "a") <= 4
+    assert "it is compacted" in prune(s.archive, *flags)
+    assert count_records(s.archive, "b") == 4
+
+
+# ---- Restores
+
+
+@pytest.mark.parametrize("has_settings", [False, True])
+def test_a_compacted_target_is_refused(s: Scene, *, has_settings: bool) -> None:
+    s.cluster.configure("a", "cleanup.policy", "delete")
+    s.back_up() if has_settings else replay(s, "--format", "segment")
+    s.target.tell("create a 2")
+    s.target.tell("set a cleanup.policy compact")
+    assert "last record of each key" in krc(*s.restore_words(), status=1).stderr
+    assert s.target.dump()["a"][1] == [([], None)] * 2 and "b" not in s.target.dump()
+    krc(*s.restore_words("-t", "a:0", "--force"), status=0)
+    krc(*s.restore_words(), status=3)  # it has begun, so it is finished
+    assert s.target.dump()["a"][1] == s.source.dump()["a"][1]
+
+
+def test_a_target_that_expires_the_keys_of_a_compacted_topic_is_refused(s: Scene) -> None:
+    s.back_up()
+    s.target.tell("create b 1")
+    s.target.tell("set b cleanup.policy delete")
+    s.target.tell("set b retention.ms", 10**12)
+    assert "only value of a key" in krc(*s.restore_words(), status=1).stderr
+    s.target.tell("set b retention.ms -1")
+    krc(*s.restore_words(), status=0)
+
+
+@pytest.mark.parametrize("flags", ["--exclude bb", "--exclude ^bb", "-t a -t ^bb"])
+def test_a_misspelt_selection_is_refused(s: Scene, flags: str) -> None:
+    s.back_up()
+    assert "bb" in s.restore(*flags.split(), status=1).stderr
+    assert not s.target.dump()
+
+
+def replay_behind_open_transaction(s: Scene) -> None:
+    s.cluster.produce(A0, producer=7)
+    s.cluster.produce(A0, "kl")
+    s.cluster.produce(A0, "m", producer=8)
+    s.cluster.produce(A1, "m", producer=8)
+    s.cluster.end_transaction(8)
+    krc(*s.replay_words(), status=0)
+
+
+def replay_more_without_groups(s: Scene) -> None:
+    s.cluster.produce(B0, "xy")
+    krc("replay", *s.backup_words("-t", "b", "--format", "segment")[1:], status=0)
+
+
+def test_a_replay_restores_the_records_of_its_point(s: Scene) -> None:
+    replay_behind_open_transaction(s)
+    s.check_restore()
+    krc(*s.restore_words(), status=0)
+
+
+def test_records_after_the_point_of_a_replay_are_not_left_out_silently(s: Scene) -> None:
+    replay_behind_open_transaction(s)
+    replay_more_without_groups(s)
+    assert "newer than point" in s.restore(status=3).stderr
+    s.restore("--point", "latest", status=0)
+
+
+def test_a_restore_that_began_without_a_point_ends_so(s: Scene) -> None:
+    replay_behind_open_transaction(s)
+    replay_more_without_groups(s)
+    s.restore("--point", "none")
+    whole = s.target.dump()
+    s.restore("--point", "none", "-t", "b", status=0)
+    assert krc(*s.restore_words(), status=None).returncode in (0, 3)
+    assert s.target.dump() == whole
+
+
+# ---- Mistaken arguments
+
+
+@pytest.mark.parametrize("to", ["gs://lake/a", "127.0.0.1:9092", "-"])
+def test_a_backup_refuses_what_is_no_directory(s: Scene, to: str) -> None:
+    said = krc("backup", "-b", s.source.address, f"--to={to}", status=2, cwd=s.folder).stderr
+    assert "would be a local directory" in said
+
+
+def test_a_repeated_choice_is_refused(s: Scene) -> None:
+    s.back_up("-r", "http://127.0.0.1:1", "-r", "http://127.0.0.1:2", status=2)
+    s.back_up()
+    s.restore("-t", "a", "-p", 0, "-p", 1, status=2)
+
+
+# ---- Modes
+
+
+def mode_of(path: Path) -> int:
+    return stat.S_IMODE(path.stat().st_mode)
+
+
+@pytest.mark.parametrize("made", [None, ".", "lost+found"])
+def test_a_new_backup_is_private(s: Scene, made: str | None) -> None:
+    if made is not None:
+        (s.archive / made).mkdir(parents=True)
+        s.archive.chmod(0o755)
+    s.back_up()
+    assert mode_of(s.archive) == 0o700
+    assert not krc("status", s.archive, "-q", status=0).stderr
+
+
+def test_a_directory_with_other_files_keeps_its_mode(s: Scene) -> None:
+    (s.archive / "other").mkdir(parents=True)
+    (s.archive / "other/file").write_text("x")
+    s.archive.chmod(0o755)
+    s.back_up(status=1)
+    assert mode_of(s.archive) == 0o755
+
+
+def test_status_names_the_chmod(s: Scene) -> None:
+    s.archive = s.folder / "the team's $backup"
+    s.back_up()
+    s.archive.chmod(0o755)
+    assert not s.back_up("-q").stderr
+    advice = krc("status", s.archive, "-q", status=0).stderr.partition("run: ")[2]
+    subprocess.run(["sh", "-c", advice], check=True)
+    assert mode_of(s.archive) == 0o750
+    assert not krc("status", s.archive, "-q", status=0).stderr
