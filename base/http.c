@@ -215,6 +215,14 @@ static size_t response_max(const struct krc_http_request *request)
     return request->response_max > 0 ? request->response_max : KRC_HTTP_RESPONSE_MAX;
 }
 
+const char *krc_http_reason(const char *details, const char *general)
+{
+    if (strstr(details, "Unsupported proxy") != NULL) /* libcurl quotes it with its password */
+        return "the proxy's URL is invalid: check its scheme and port, and write the special "
+               "characters of its password as %XX";
+    return *details != '\0' ? details : general;
+}
+
 static int fail(const struct krc_http_request *request, CURLcode code, const char *why,
                 krc_error *error)
 {
@@ -222,7 +230,7 @@ static int fail(const struct krc_http_request *request, CURLcode code, const cha
         return krc_fail(error, KRC_E_TOO_LARGE, "the response of %s is over %zu bytes",
                         request->server, response_max(request));
     return krc_fail(error, code_of(code), "cannot get %s from %s: %s", request->subject,
-                    request->server, why[0] != '\0' ? why : lib.text_of(code));
+                    request->server, krc_http_reason(why, lib.text_of(code)));
 }
 
 static int send_with(CURL *curl, const struct krc_http_request *request, struct krc_buffer *answer,

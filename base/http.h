@@ -81,4 +81,7 @@ int krc_http_send(const struct krc_http_request *request, struct krc_buffer *ans
 void krc_http_enter(sigset_t *before);
 void krc_http_leave(const sigset_t *before);
 
+/* Returns what a message says about a failed transfer: libcurl's details, if it has any. */
+const char *krc_http_reason(const char *details, const char *general);
+
 #endif

@@ -169,7 +169,7 @@ static int perform(CURL *curl, struct http_transfer *t, krc_error *error)
     if (code == CURLE_PEER_FAILED_VERIFICATION)
         return krc_fail(error, KRC_E_REFUSED, "%s; name the server's CA in AWS_CA_BUNDLE", t->why);
     if (code != CURLE_OK)
-        return krc_fail(error, code_of(code), "%s", *t->why ? t->why : easy.text_of(code));
+        return krc_fail(error, code_of(code), "%s", krc_http_reason(t->why, easy.text_of(code)));
     easy.get(curl, CURLINFO_RESPONSE_CODE, &status);
     t->response->date_ms = date_of(t->response);
     return (int)status;

@@ -65,7 +65,8 @@ static size_t length_of_value(const char *text, const char *value)
 /* Returns the length of the secret that begins at `at`, or 0. */
 static size_t length_of_secret(const char *text, const char *at)
 {
-    if (at == text || strchr("/=-", at[-1]) == NULL || strncmp(at, KRC_HIDDEN, strlen(KRC_HIDDEN)) == 0)
+    if (at == text || strchr("/=-", at[-1]) == NULL ||
+        strncmp(at, KRC_HIDDEN, strlen(KRC_HIDDEN)) == 0)
         return 0;
     if (follows(text, at, "://"))
         return length_of_credentials(at);

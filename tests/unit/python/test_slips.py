@@ -8,13 +8,14 @@ import subprocess
 
 import krc
 import krc.sql
+import krc.testing
 import pytest
 from logs import BUILD
 
 KRC = (BUILD / "krc").resolve()
 LOGS = os.path.abspath("tests/data/fixtures/kafka-4.3.1")
 HEAD, TAIL = ("".join(random.Random(seed).choices(string.ascii_letters, k=9)) for seed in (1, 2))
-PASSWORDS = [f"{HEAD}{middle}{TAIL}" for middle in ("", "/", "@", ",", " ", ":", '"', "%", "#", "=")]
+PASSWORDS = [f"{HEAD}{middle}{TAIL}" for middle in ("", *'/@, :"%#=')]
 # Even if a URL is misread, and its user is taken for the host, the address is a closed local port.
 LOGIN = "localhost:{}@127.0.0.1:1"
 ENVIRONMENT = {
@@ -110,6 +111,30 @@ def test_a_url_with_a_password(run, password):
         run(*READ, "-X", f"log.dirs=postgresql://{login}")
         run(*READ, "-X", f"schema.registry.url={address}", "--decode", "avro")
         run("files", "s3://bucket/key", "-X", "retries=0", AWS_ENDPOINT_URL=address)
+
+
+@pytest.mark.parametrize("password", [*PASSWORDS, f"1/{TAIL}"])
+@pytest.mark.parametrize("scheme", ["", "http://", "htp://"])
+def test_a_failed_request_for_a_schema(tmp_path, monkeypatch, caplog, scheme, password):
+    url, closed = scheme + LOGIN.format(password), "http://127.0.0.1:1"
+    monkeypatch.setenv("no_proxy", "")
+    monkeypatch.setenv("http_proxy", closed)
+    krc.testing.write_log(tmp_path, "t", [b"\0\0\0\0\1\0"])
+    common = {"log.dirs": tmp_path, "schema.registry.url": closed, "default.api.timeout.ms": 1}
+    client = {"bearer.auth.credentials.source": "OAUTHBEARER", "bearer.auth.client.id": "a",
+              "bearer.auth.client.secret": password}
+    for properties in [
+        {"schema.registry.url": url},
+        {"schema.registry.proxy.host": url},
+        {"bearer.auth.issuer.endpoint.url": url} | client,
+        {"bearer.auth.issuer.endpoint.url": f"{closed}/?client_secret={HEAD}"} | client,
+    ]:
+        with pytest.raises(krc.Error) as raised:
+            with krc.Consumer(common | properties) as consumer:
+                consumer.assign("t", 0)
+                for batch in consumer:
+                    batch.decoded_values("avro")
+        check(str(raised.value) + caplog.text)
 
 
 def test_exceptions_and_resolved_properties():
