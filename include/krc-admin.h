@@ -496,8 +496,8 @@ KRC_API int krc_admin_measure_lag(krc_admin *admin, const krc_committed_list *of
 
 /* Plan changes to the offsets of groups, and apply them. */
 
-/* The status of a change in a plan.  The values after KRC_CHANGE_APPLIED occur only in migrations
- * and restores. */
+/* The status of a change in a plan.  The values between KRC_CHANGE_APPLIED and KRC_CHANGE_BEHIND
+ * occur only in migrations and restores. */
 enum krc_change_status {
     KRC_CHANGE_PLANNED, /* krc_admin_apply will commit the new offset */
     KRC_CHANGE_APPLIED,
@@ -505,6 +505,7 @@ enum krc_change_status {
     KRC_CHANGE_NOT_FOUND,       /* there is no offset to commit: see the evidence */
     KRC_CHANGE_AHEAD,           /* the target's group is already ahead, and is not rewound */
     KRC_CHANGE_SKIPPED,         /* the group has members, and is left alone: see the warning */
+    KRC_CHANGE_BEHIND, /* "rewind-only" leaves it alone, so the new offset is the old one */
 };
 
 /* What a plan does to a group's offset in a partition.  In a migration, the names and offsets are
@@ -520,6 +521,8 @@ struct krc_change {
     int64_t wanted_offset;
     const char *warning; /* why an import was not checked, or a change is left out; or NULL */
     const struct krc_migration *migration; /* NULL unless the plan is a migration */
+    /* How many unread offsets a reset or an import skips, which is an upper bound of the records. */
+    int64_t skipped;
     /* may grow: later versions can add fields here */
 };
 
@@ -547,18 +550,25 @@ enum krc_reset_target {
     KRC_TO_TIME,     /* the offset that krc_offset_for_time finds for the time `value` */
     KRC_TO_OFFSET,   /* the offset `value` */
     KRC_TO_SHIFTED,  /* the committed offset plus `value`, which may be negative */
-    KRC_TO_CURRENT,  /* the committed offset, even if it is out of range: commits it again */
+    KRC_TO_CURRENT,  /* the committed offset, which is committed again */
 };
 
 /*
- * Plans a reset of the selected partitions (krc_options_select), or of all partitions in which the
- * group has an offset.  An offset outside the log is replaced by the log's start or end.  An offset
- * that changes loses its metadata and leader epoch.  A negative time is before 1970, so -1 does not
- * mean "latest".
+ * Plans a reset of the selected partitions (krc_options_select), or of all partitions of the topics
+ * in which the group has an offset.  KRC_TO_SHIFTED and KRC_TO_CURRENT then take only the partitions
+ * that have one.  An offset below the log start is replaced by the log start, and if its records
+ * were deleted, the plan is not complete (krc_plan_is_complete).  A shift forward stops at the log's
+ * end.  An offset that changes loses its metadata and leader epoch.  A negative time is before 1970,
+ * so -1 does not mean "latest".  Option:
+ *
+ *     rewind-only  leave alone each partition that would move forward.  A partition without an
+ *                  offset counts as being at the log start
+ *
+ *   - KRC_E_OUT_OF_RANGE: an offset is beyond the end of its log, or the time is in the future.
  *   - KRC_E_NOT_FOUND: the topic or partition does not exist, or there is nothing to reset.
  *   - KRC_E_INVALID: KRC_TO_SHIFTED and KRC_TO_CURRENT need a committed offset.
  *   - KRC_E_STATE: KRC_TO_EARLIEST, KRC_TO_LATEST and KRC_TO_TIME need logs; or the groups are in a
- *     log directory.
+ *     log directory; or the group only has a copy of the offsets in a store ("commit.to.group").
  *
  * The call can also fail like krc_admin_fetch_offsets.
  */
@@ -567,11 +577,12 @@ KRC_API int krc_admin_plan_reset(krc_admin *admin, const char *group, enum krc_r
                                  krc_error *error) KRC_MUST_USE;
 
 /*
- * Plans to commit the listed offsets with their metadata and leader epochs.  As in a reset, an
- * offset outside its log is replaced by the log's start or end.  Option:
+ * Plans to commit the listed offsets with their metadata and leader epochs.  It treats an offset
+ * outside its log, and a group that copies a store, as krc_admin_plan_reset does.  Options:
  *
- *     reset  plan a reset to these offsets instead: all partitions must exist, and the rows' other
- *            fields are ignored
+ *     reset        plan a reset to these offsets instead: all partitions must exist, and the rows'
+ *                  other fields are ignored
+ *     rewind-only  as for krc_admin_plan_reset
  *
  *   - KRC_E_INVALID: the list is empty.
  *
@@ -610,7 +621,8 @@ KRC_API const krc_group_list *krc_plan_groups(const krc_plan *plan);
 KRC_API const krc_committed_list *krc_plan_old_offsets(const krc_plan *plan);
 
 /* Returns false if the plan leaves a partition unchanged (not found, ahead or skipped), or if a
- * copy is incomplete.  The command then exits with status 3. */
+ * copy is incomplete, or the records at a requested offset were deleted.  The command then exits
+ * with status 3. */
 KRC_API bool krc_plan_is_complete(const krc_plan *plan);
 
 /*

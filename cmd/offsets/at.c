@@ -182,7 +182,7 @@ static int list_some(struct listing *l, const struct krc_replay_partition *parts
                  ? list_times(l, queries, count, error)
                  : krc_list_offsets(l->krc, queries, count * l->width, error);
     if (rc == KRC_OK)
-        rc = krc_ask_other_histories(l->krc, queries, count * l->width, NULL, error);
+        rc = krc_report_left_out_answers(l->krc, queries, count * l->width, error);
     for (size_t i = 0; rc == KRC_OK && i < count; i++) {
         report(l, &queries[i * l->width]);
         if (l->options->json)

@@ -224,9 +224,10 @@ static int start(const struct cmd_command *self, int argc, char **argv)
 #define MARKS                                                                                \
     "krc marks an offset if it is outside the log, or if an open transaction holds a newer " \
     "commit for it."
-#define INSIDE                                                                                    \
-    "With -b or -d, an offset that is out of range is moved to the nearest end of the log, with " \
-    "a warning and status 0. krc refuses to change a cluster's group while it has members."
+#define INSIDE                                                                                     \
+    "With -b or -d, krc refuses an offset beyond the end of the log. It replaces an offset whose " \
+    "records were deleted with the log start, and exits with 3. krc refuses to change a "          \
+    "cluster's group while it has members, or if it only has a copy of the offsets in a store."
 
 static const struct cmd_flag list_flags[] = {
     STORE,
@@ -350,8 +351,8 @@ static const struct cmd_flag targets[] = {
     {0, "to-latest", NULL, "move to the end" LOG, .set = set_target, .least = TO_LATEST},
     {0, "to-offset", "N", "move to offset N", .set = set_target, .least = TO_OFFSET},
     {0, "shift-by", "N", "move by N offsets: 10 or -10", .set = set_target, .least = SHIFT_BY},
-    {0, "to-current", NULL, "commit the current offset again, even if it is out of range",
-     .set = set_target, .least = TO_CURRENT},
+    {0, "to-current", NULL, "commit the current offset again", .set = set_target,
+     .least = TO_CURRENT},
     {0, "to-datetime", "TIME", "move to YYYY-MM-DD[Thh:mm:ss[.sss]][Z|+hh:mm]" LOG,
      .set = set_target, .least = TO_DATETIME},
     {0, "by-duration", "PnDTnHnMnS", "move back by a duration from now" LOG, .set = set_target,
@@ -365,6 +366,8 @@ static const struct cmd_flag reset_flags[] = {
     STORE,
     GROUPS("select a group (default in a store: \"default\")"),
     ALL_GROUPS("select all groups that have offsets of the selected partitions"),
+    {0, "rewind-only", NULL, "leave alone each partition that would move forward",
+     .set = cmd_set_true, AT(only_rewinds)},
     {0, "execute", NULL, "commit the plan", .set = cmd_set_true, AT(execute)},
     DRY_RUN("change nothing, only show the plan (the default)"),
     ISOLATION,
@@ -376,19 +379,19 @@ static const struct cmd_section reset_sections[] = {
     {"Targets", targets, 0}, {"Flags", reset_flags, 0}, LOGS, MESSAGES, {0}};
 
 const struct offsets_action cmd_offsets_reset = {
-    .command = {.name = "offsets reset",
-                .summary = "reset a group's offsets, for example to a time",
-                .usage = "TARGET --store FILE|-b HOST:PORT -g GROUP [-t TOPIC] [flags]",
-                .text = "Show a plan of new offsets; --execute commits it. Without -t, only "
-                        "partitions with a committed offset are reset. " INSIDE
-                        " --to-current only warns of an offset that is out of range.\n",
-                .common = "-b|--store|-g|-t|--to-earliest|--to-latest|--to-offset|--to-datetime|--"
-                          "shift-by|--execute|-F",
-                .examples =
-                    "  krc offsets reset -b localhost:9092 -g billing --to-datetime -2h\n"
-                    "  krc offsets reset --store krc.db -t orders:0 --to-offset 42 --execute",
-                .sections = reset_sections,
-                RUN},
+    .command =
+        {.name = "offsets reset",
+         .summary = "reset a group's offsets, for example to a time",
+         .usage = "TARGET --store FILE|-b HOST:PORT -g GROUP [-t TOPIC] [flags]",
+         .text = "Show a plan of new offsets; --execute commits it. Without -t, krc "
+                 "resets the topics in which the group has a committed offset. " INSIDE "\n",
+         .common = "-b|--store|-g|-t|--to-earliest|--to-latest|--to-offset|--to-datetime|--"
+                   "shift-by|--rewind-only|--execute|-F",
+         .examples =
+             "  krc offsets reset -b localhost:9092 -g billing --to-datetime -2h --rewind-only\n"
+             "  krc offsets reset --store krc.db -t orders:0 --to-offset 42 --execute",
+         .sections = reset_sections,
+         RUN},
     .act = offsets_reset,
     .writes = true,
 };

@@ -51,7 +51,7 @@ struct offsets_options {
     const char *where; /* the operand of `krc offsets at`; NULL: all offsets */
     /* Where the logs are.  Here, a properties file also sets `has_servers`, as -b does. */
     struct cmd_source source;
-    bool json, execute, dry_run, exact;
+    bool json, execute, dry_run, exact, only_rewinds;
     enum offsets_target target;
     const char *target_flag, *target_value;
     int64_t target_number; /* an offset, a shift, a time or a duration in ms */
@@ -128,9 +128,8 @@ void offsets_explain_shift(const struct offsets_options *options, krc_plan *cons
 void offsets_report_uncounted(const struct offsets_options *options, krc_admin *admin,
                               const krc_committed_list *list);
 
-/* Warns if a reset leaves out partitions of its topics, because they have no committed offset. */
-void offsets_report_unreset(const struct offsets_options *options, krc_admin *admin,
-                            const krc_committed_list *chosen);
+/* Makes the result incomplete if the user's ACLs may hide groups. */
+int offsets_check_hidden_groups(krc_admin *admin, krc_error *error) KRC_MUST_USE;
 
 /* Reports the errors of individual groups.  Returns whether any group had an error. */
 bool offsets_report_failures(const struct offsets_rows *rows);
@@ -167,22 +166,34 @@ int offsets_read(const struct offsets_options *options, krc_admin *admin, const 
 /* Plans to commit the offsets from a file.  With `is_reset`, the plan behaves like krc offsets
  * reset instead of an import. */
 int offsets_plan_file(krc_admin *admin, const krc_committed_list *rows, bool is_reset,
-                      krc_plan **plan, krc_error *error) KRC_MUST_USE;
+                      bool only_rewinds, krc_plan **plan, krc_error *error) KRC_MUST_USE;
 
-/* Reports offsets that a plan has moved into the range of their logs, or could not check. */
+/* Reports shifts that stop at the end of a log, and offsets that a plan could not check. */
 void offsets_report_range(const krc_plan *plan);
 void offsets_report_unchecked(void);
 
 /*
- * Applies plans and prints them in one table.  If `dry_run` is not NULL, only prints them, followed
- * by that message.  A plan that fails is reported as an error of the command, and the others are
- * still applied.
+ * Applies the plans of a reset or an import, unless this is a dry run, and prints them in one table.
+ * A plan that fails is reported as an error of the command, and the others are still applied.
  */
-int offsets_carry_out(krc_admin *admin, krc_plan *const *plans, size_t count, const char *dry_run,
-                      krc_error *error) KRC_MUST_USE;
+int offsets_carry_out(const struct offsets_options *options, krc_admin *admin,
+                      krc_plan *const *plans, size_t count, krc_error *error) KRC_MUST_USE;
 
 /* Prints deleted rows in a table like that of offsets_carry_out. */
 int offsets_print_deleted(const krc_committed_list *rows, krc_error *error) KRC_MUST_USE;
+
+/* ---- effects.c ------------------------------------------------------------------------------- */
+
+/* The sums of some plans, which must outlive them. */
+struct offsets_effects {
+    size_t committed, created, moved;
+    int64_t skipped, repeated; /* offsets, which are an upper bound of records */
+    const struct krc_change *last_moved;
+};
+
+void offsets_add_effects(struct offsets_effects *effects, const krc_plan *plan);
+void offsets_report_effects(const struct offsets_options *options,
+                            const struct offsets_effects *effects);
 
 /* ---- Offsets and the range of their logs: range.c -------------------------------------------- */
 

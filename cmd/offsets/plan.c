@@ -10,11 +10,14 @@
 #include "cmd/offsets/offsets.h"
 
 int offsets_plan_file(krc_admin *admin, const krc_committed_list *rows, bool is_reset,
-                      krc_plan **plan, krc_error *error)
+                      bool only_rewinds, krc_plan **plan, krc_error *error)
 {
     krc_options *settings = NULL;
-    int rc = cmd_set_options(
-        &settings, CMD_OPTIONS({"reset", CMD_IF(is_reset), NULL}, {"group", NULL, "-g"}), error);
+    int rc = cmd_set_options(&settings,
+                             CMD_OPTIONS({"reset", CMD_IF(is_reset), NULL},
+                                         {"rewind-only", CMD_IF(only_rewinds), NULL},
+                                         {"group", NULL, "-g"}),
+                             error);
     if (rc == KRC_OK)
         rc = krc_admin_plan_import(admin, rows, settings, plan, error);
     krc_options_free(settings);
@@ -29,16 +32,16 @@ void offsets_report_range(const krc_plan *plan)
         if (c->warning != NULL && strcmp(c->warning, last) != 0)
             cmd_say("%s-%" PRId32 ": cannot check offset %" PRId64 " against the log: %s", c->topic,
                     c->partition, c->new_offset, c->warning);
-        else if (c->new_offset != c->wanted_offset)
-            cmd_say("%s-%" PRId32 ": offset %" PRId64 " is out of range; using %" PRId64, c->topic,
-                    c->partition, c->wanted_offset, c->new_offset);
+        else if (c->status != KRC_CHANGE_BEHIND && c->new_offset < c->wanted_offset)
+            cmd_remark("%s-%" PRId32 ": the shift stops at the end of the log, %" PRId64, c->topic,
+                       c->partition, c->new_offset);
         last = c->warning != NULL && strstr(c->warning, "not authorized") != NULL ? c->warning : "";
     }
 }
 
 void offsets_report_unchecked(void)
 {
-    cmd_say("offsets were not checked against the log: name it with -b or -d");
+    cmd_remark("offsets were not checked against the log: name it with -b or -d");
 }
 
 /* ---- The table ------------------------------------------------------------------------------- */
@@ -96,14 +99,19 @@ static void report_dry_run(krc_plan *const *plans, size_t count, const char *tex
 }
 
 /* A refused plan is not printed: it would look as if it was done. */
-int offsets_carry_out(krc_admin *admin, krc_plan *const *plans, size_t count, const char *dry_run,
-                      krc_error *error)
+int offsets_carry_out(const struct offsets_options *options, krc_admin *admin,
+                      krc_plan *const *plans, size_t count, krc_error *error)
 {
+    bool is_import = options->target == TO_NOTHING;
+    bool is_dry_run = is_import ? options->dry_run : !options->execute;
+    struct offsets_effects effects = {0};
     struct cmd_table table;
     size_t refused = 0;
     begin_table(&table);
     for (size_t i = 0; i < count; i++)
-        if (dry_run != NULL || krc_admin_apply(admin, plans[i], NULL, error) >= 0) {
+        if (is_dry_run || krc_admin_apply(admin, plans[i], NULL, error) >= 0) {
+            krc_findings_add_plan(cmd_findings(), plans[i]);
+            offsets_add_effects(&effects, plans[i]);
             add_changes(&table, plans[i]);
         } else {
             cmd_fail(error);
@@ -116,7 +124,9 @@ int offsets_carry_out(krc_admin *admin, krc_plan *const *plans, size_t count, co
         cmd_say("%zu of %zu groups failed; the groups in the table were changed, so run the "
                 "command again only for the others",
                 refused, count);
-    if (dry_run != NULL)
-        report_dry_run(plans, count, dry_run);
+    offsets_report_effects(options, &effects);
+    if (is_dry_run)
+        report_dry_run(plans, count,
+                       is_import ? "nothing imported" : "nothing changed; use --execute to apply");
     return KRC_OK;
 }

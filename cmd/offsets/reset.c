@@ -68,8 +68,8 @@ static int check_selected(const struct offsets_options *options, const krc_admin
     return rc;
 }
 
-/* Chooses partitions with a committed offset, those named in full, and those of the named topics
- * that have a log.  --all-groups gives no group a topic that it has not read. */
+/* Chooses partitions with a committed offset, those named in full, and all partitions of the named
+ * topics.  Without -t, or with --all-groups, those are the topics that the group has read. */
 static int choose_selected(struct planning *planning)
 {
     const struct cmd_selection *selection = &planning->options->source.selection;
@@ -82,10 +82,13 @@ static int choose_selected(struct planning *planning)
         rc = choose(planning, row->topic, row->partition);
     if (rc == KRC_OK && !planning->options->all_groups)
         rc = cmd_each_named(selection, choose_named, planning);
-    bool any_log = source != NULL && selection->count > 0;
+    enum offsets_target target = planning->options->target;
+    bool names_topics = selection->count > 0;
+    bool any_log = source != NULL && (names_topics || (target != SHIFT_BY && target != TO_CURRENT));
+    bool any_topic = names_topics && !planning->options->all_groups;
     for (size_t i = 0; any_log && rc == KRC_OK && krc_source_partition(source, i, &log); i++)
         if (cmd_selects(selection, log.topic, log.partition) &&
-            (!planning->options->all_groups || cmd_knows_topic(&current, log.topic)))
+            (any_topic || cmd_knows_topic(&current, log.topic)))
             rc = choose(planning, log.topic, log.partition);
     if (rc < 0 || planning->options->all_groups)
         return rc;
@@ -127,7 +130,9 @@ static int plan_target(const struct planning *planning, krc_plan **plan)
     krc_options *selection = NULL;
     int64_t value = options->target == BY_DURATION ? planning->now_ms - options->target_number
                                                    : options->target_number;
-    int rc = KRC_OK;
+    int rc = cmd_set_options(&selection,
+                             CMD_OPTIONS({"rewind-only", CMD_IF(options->only_rewinds), NULL}),
+                             planning->error);
     for (size_t i = 0; rc == KRC_OK && (row = krc_committed_at(planning->chosen, i)) != NULL; i++)
         rc = cmd_select_option(&selection, row->topic, row->partition, planning->error);
     if (rc == KRC_OK)
@@ -166,37 +171,27 @@ static void explain_open_transactions(const struct planning *planning, const krc
     free(ends);
 }
 
-/* Warns of what a reset leaves as it is, although its user may expect otherwise. */
-static void report_unchanged(struct planning *planning)
-{
-    enum offsets_target target = planning->options->target;
-    if (target == TO_CURRENT)
-        (void)!offsets_mark(planning->admin, planning->current.list, planning->error);
-    else if (target != SHIFT_BY && target != FROM_FILE)
-        offsets_report_unreset(planning->options, planning->admin, planning->chosen);
-}
-
 static int plan_group(struct planning *planning, krc_plan **plan)
 {
     KRC_TRY(choose_all(planning));
     KRC_TRY(planning->file != NULL
-                ? offsets_plan_file(planning->admin, planning->chosen, true, plan, planning->error)
+                ? offsets_plan_file(planning->admin, planning->chosen, true,
+                                    planning->options->only_rewinds, plan, planning->error)
                 : plan_target(planning, plan));
     if (offsets_have_log(planning->options))
         offsets_report_range(*plan);
-    if (offsets_have_log(planning->options))
-        report_unchanged(planning);
     if (planning->options->target == TO_LATEST && planning->options->store == NULL)
         explain_open_transactions(planning, *plan);
     if (krc_committed_count(planning->current.all) > 0)
         return KRC_OK;
     if (planning->group[0] == '^' || strchr(planning->group, '*') != NULL)
-        cmd_say("warning: -g takes a name, not a pattern, so this reset creates a group named "
-                "\"%s\"; for several groups, repeat -g or use --all-groups",
-                planning->group);
-    else
-        cmd_say("group \"%s\" has no committed offsets yet%s", planning->group,
-                strchr(planning->group, ',') != NULL ? "; for several groups, repeat -g" : "");
+        return cmd_error(
+            planning->error, KRC_E_NOT_FOUND,
+            "there is no group \"%s\", and -g takes a name, not a pattern; for several "
+            "groups, repeat -g or use --all-groups; to create this group, import its offsets",
+            planning->group);
+    cmd_say("group \"%s\" has no committed offsets yet%s", planning->group,
+            strchr(planning->group, ',') != NULL ? "; for several groups, repeat -g" : "");
     return KRC_OK;
 }
 
@@ -229,22 +224,19 @@ static int add_plan(struct resetting *r, const char *group)
     int rc = plan_group(&planning, &plans[r->count++]);
     offsets_free(&planning.current);
     krc_committed_list_free(planning.chosen);
-    return rc;
-}
-
-static bool is_planned(const struct resetting *r, const char *group)
-{
-    for (size_t i = r->count; i-- > 0;)
-        if (strcmp(krc_plan_at(r->plans[i], 0)->group, group) == 0)
-            return true;
-    return false;
+    bool is_one_of_several = r->options->all_groups || r->options->group_count > 1;
+    if (rc != KRC_E_STATE || !is_one_of_several || r->options->store != NULL)
+        return rc;
+    cmd_fail(&r->error); /* the group copies a store; like one with members, it stops no others */
+    r->count--;
+    return KRC_OK;
 }
 
 static int plan_groups_of(struct resetting *r, const krc_committed_list *list)
 {
-    const struct krc_committed *row;
-    for (size_t i = 0; (row = krc_committed_at(list, i)) != NULL; i++)
-        if (!is_planned(r, row->group))
+    const struct krc_committed *row, *last = NULL;
+    for (size_t i = 0; (row = krc_committed_at(list, i)) != NULL; i++, last = row)
+        if (last == NULL || strcmp(last->group, row->group) != 0)
             KRC_TRY(add_plan(r, row->group));
     return KRC_OK;
 }
@@ -254,14 +246,14 @@ static int plan_all_groups(struct resetting *r)
     struct offsets_rows rows;
     int rc = offsets_load(r->options, r->admin, NULL, &rows, &r->error);
     if (rc >= 0)
-        rc = krc_admin_check_hidden_groups(r->admin, KRC_FOUND_WARNING, &r->error);
+        rc = offsets_check_hidden_groups(r->admin, &r->error);
     if (rc >= 0) {
         (void)offsets_report_failures(&rows);
         rc = check_selected(r->options, r->admin, rows.list, rows.all, &r->error);
     }
     if (rc >= 0)
         rc = plan_groups_of(r, rows.list);
-    if (rc >= 0 && r->count == 0)
+    if (rc >= 0 && krc_committed_count(rows.list) == 0)
         rc = cmd_error(&r->error, KRC_E_NOT_FOUND,
                        "nothing to reset: no group has a committed offset of these partitions");
     offsets_free(&rows);
@@ -291,20 +283,7 @@ static int plan_groups(struct resetting *r)
         return plan_all_groups(r);
     for (size_t i = 0; i < r->options->group_count; i++)
         KRC_TRY(add_plan(r, r->options->groups[i]));
-    return r->count == 0 ? add_plan(r, "default") : KRC_OK;
-}
-
-/* Such a time is often a local one without its zone. */
-static void explain_future(const struct resetting *r)
-{
-    char time[40];
-    if (r->options->target != TO_DATETIME || r->options->target_number <= r->now_ms)
-        return;
-    cmd_format_datetime(r->options->target_number, time);
-    CMD_FIND(NOTE, KRC_NOWHERE,
-             "--to-datetime %s is in the future, so unread records are skipped; a time without a "
-             "zone is UTC",
-             time);
+    return r->options->group_count == 0 ? add_plan(r, "default") : KRC_OK;
 }
 
 static int reset(struct resetting *r)
@@ -312,15 +291,11 @@ static int reset(struct resetting *r)
     const struct offsets_options *options = r->options;
     KRC_TRY(offsets_open(options, &r->admin, &r->error));
     KRC_TRY(plan_groups(r));
-    if (options->store == NULL)
-        explain_future(r);
     if (options->target == SHIFT_BY && offsets_have_log(options))
         offsets_explain_shift(options, r->plans, r->count);
     if (!offsets_have_log(options) && options->target != TO_CURRENT)
         offsets_report_unchecked();
-    return offsets_carry_out(r->admin, r->plans, r->count,
-                             options->execute ? NULL : "nothing changed; use --execute to apply",
-                             &r->error);
+    return offsets_carry_out(options, r->admin, r->plans, r->count, &r->error);
 }
 
 int offsets_reset(const struct offsets_options *options)
@@ -336,6 +311,11 @@ int offsets_reset(const struct offsets_options *options)
         return cmd_usage("offsets reset: no group: name one with -g");
     if (options->execute && options->dry_run)
         return cmd_usage("offsets reset: --execute and --dry-run exclude each other");
+    if (options->target == TO_DATETIME && options->target_number > cmd_now_ms())
+        return cmd_usage(
+            "offsets reset: --to-datetime \"%s\" is in the future, so all unread records "
+            "would be skipped; a time without a zone is UTC; to skip them, use --to-latest",
+            options->target_value);
     struct resetting r = {.options = options, .now_ms = cmd_now_ms()};
     if (options->store == NULL)
         cmd_advise_for(KRC_API_OFFSET_COMMIT);

@@ -91,6 +91,12 @@ int offsets_load_to_show(const struct offsets_options *options, krc_admin *admin
     return rc < 0 ? rc : KRC_OK;
 }
 
+int offsets_check_hidden_groups(krc_admin *admin, krc_error *error)
+{
+    int rc = krc_admin_may_hide_groups(admin, error);
+    return rc < 0 ? rc : KRC_OK;
+}
+
 void offsets_free(struct offsets_rows *rows)
 {
     krc_committed_list_free(rows->list);

@@ -1,11 +1,10 @@
 /*
- * Reports the partitions that a group's lag or a reset does not include.
+ * Reports the partitions that a group's lag does not include.
  *
  * A partition without a committed offset has no row, so a group may seem to have read all of a topic.
  */
 #include <string.h>
 
-#include "base/shell.h"
 #include "cmd/common/verdict.h"
 #include "cmd/offsets/offsets.h"
 
@@ -69,24 +68,5 @@ void offsets_report_uncounted(const struct offsets_options *options, krc_admin *
                  "the lag leaves out %zu partition%s without a committed offset, first in topic %s "
                  "of group \"%s\"; krc read -g GROUP -t TOPIC --count counts all unread records",
                  l.count, l.count == 1 ? "" : "s", l.first->topic, l.first->group);
-    free_left_out(&l);
-}
-
-void offsets_report_unreset(const struct offsets_options *options, krc_admin *admin,
-                            const krc_committed_list *chosen)
-{
-    char text[1200];
-    struct left_out l = find_left_out(options, admin, chosen);
-    if (l.first != NULL) {
-        snprintf(text, sizeof text,
-                 "the reset leaves out %zu partition%s in which group \"%s\" has no committed "
-                 "offset, first in topic %s; to reset all partitions of that topic, add %s",
-                 l.count, l.count == 1 ? "" : "s", l.first->group, l.first->topic,
-                 KRC_SHELL("-t", l.first->topic));
-        if (options->execute)
-            CMD_FIND(WARNING, KRC_IN_GROUP(l.first->group), "%s", text);
-        else /* a plan shows exactly what would be reset */
-            CMD_FIND(NOTE, KRC_IN_GROUP(l.first->group), "%s", text);
-    }
     free_left_out(&l);
 }

@@ -4,6 +4,7 @@
  * The group gets only durable offsets.  A commit inside the application's transaction may still be
  * rolled back, so its offsets are *unproven* until krc has read them back after that transaction.
  */
+#include "consumer/commit/mirror_mark.h"
 #include "consumer/commit/private.h"
 #include "store/host.h"
 
@@ -32,6 +33,7 @@ struct krc_mirror {
     int64_t unreadable_ms; /* since when polls have had no chance to read back; 0: they had one */
     bool noted_unreadable;
     int last_result; /* of the newest copy */
+    struct krc_mirror_mark mark;
 };
 
 static struct mirrored *find_mirrored(const struct krc_mirror *mirror,
@@ -156,6 +158,7 @@ int krc_mirror_prepare(krc *handle, krc_error *error)
         if ((mirror = handle->commits.mirror = calloc(1, sizeof *mirror)) == NULL)
             return krc_fail_nomem(error, sizeof *mirror);
         mirror->due_ms = INT64_MAX;
+        mirror->mark = krc_mirror_mark_of(KRC_MIRROR_OF_STORE, krc_store_path(handle->store));
     }
     for (const struct krc_assigned_partition *a = handle->changed; a != NULL; a = a->next_changed)
         KRC_TRY(meet_partition(mirror, a, error));
@@ -205,6 +208,7 @@ int krc_mirror_choose(krc *handle, struct krc_commit_job *job, krc_error *error)
             .topic = m->topic,
             .partition = m->partition,
             .mark = {.offset = m->offset, .epoch = m->epoch},
+            .metadata = mirror->mark.text,
             .needs_check = !m->was_sent && !handle->commits.noted_rewind};
         bool is_lacking = m->offset >= 0 && m->offset != m->in_group &&
                           !krc_uuid_differs(&m->topic_id, &m->topic->id) &&

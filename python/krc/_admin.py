@@ -149,6 +149,17 @@ class Admin(Handle):
                 raise one.error
         return offsets
 
+    def may_hide_groups(self) -> bool:
+        """Whether a list of all groups, or of their offsets, may be incomplete because you do not
+        have the Describe permission on the cluster."""
+        codes: list[int] = []
+
+        def ask(handle: object, error: object) -> int:
+            codes.append(lib.krc_admin_may_hide_groups(handle, error))
+            return codes[0]
+        self._call(ask)
+        return codes[0] == 1
+
     def check_offsets(self, offsets: str | AnyOffsets) -> Offsets:
         """These offsets, or those of this group, with `range` and `nearest_offset` where the log is
         known.  Reads no records."""
@@ -156,8 +167,8 @@ class Admin(Handle):
         return Offsets()._read(rows)
 
     def set_offsets(self, offsets: AnyOffsets) -> None:
-        """Commits these offsets as they are, also if they are out of range; plan_import keeps them
-        in range.  A store takes all in one transaction, a cluster group by group.  BusyError: a
+        """Commits these offsets as they are, also if they are out of range; plan_import checks
+        them.  A store takes all in one transaction, a cluster group by group.  BusyError: a
         group has members."""
         self._call(lib.krc_admin_set_offsets, list_of(offsets), commit_options())
 
@@ -188,7 +199,7 @@ class Admin(Handle):
 
     def plan_reset(self, group: str, *, to: int | datetime.datetime | None = None,
                    to_time_ms: int | None = None, shift_by: int | None = None,
-                   partitions: Selection | None = None) -> "Plan":
+                   partitions: Selection | None = None, rewind_only: bool = False) -> "Plan":
         """Plans to move a group, as one of these says:
 
             to           an offset, EARLIEST or LATEST; STORED commits the same offset again
@@ -196,18 +207,24 @@ class Admin(Handle):
             to_time_ms   the same, in milliseconds since 1970
             shift_by     how many offsets forward, or back if negative
 
-        `partitions` are topics, or pairs of topic and partition; by default all in which the group
-        has an offset.  An offset outside the log is replaced by the log's start or end.
+        `partitions` are topics, or pairs of topic and partition; by default the topics in which
+        the group has an offset.  `rewind_only` leaves alone each partition that would move forward.
+        An offset whose records were deleted is replaced by the log start, and Plan.is_complete is
+        then false.  OutOfRangeError: an offset is beyond the end of its log, or the time is in the
+        future.  StateError: the group only has a copy of the offsets in a store.
         """
         target, value = reset_target(to, to_time_ms, shift_by)
         self._call(lib.krc_admin_plan_reset, encoded(group), target, integer(value),
-                   Options().select(partitions), plan := Object(lib.krc_plan_free))
+                   Options(rewind_only=rewind_only).select(partitions),
+                   plan := Object(lib.krc_plan_free))
         return Plan(self, plan)
 
-    def plan_import(self, offsets: AnyOffsets, *, reset: bool = False) -> "Plan":
-        """Plans to commit these offsets with their metadata and leader epochs, and keeps them
-        inside their logs.  With `reset`, all logs must exist, and only the offsets are used."""
-        self._call(lib.krc_admin_plan_import, list_of(offsets), commit_options(reset=reset),
+    def plan_import(self, offsets: AnyOffsets, *, reset: bool = False,
+                    rewind_only: bool = False) -> "Plan":
+        """Plans to commit these offsets with their metadata and leader epochs, and checks them as
+        plan_reset does.  With `reset`, all logs must exist, and only the offsets are used."""
+        self._call(lib.krc_admin_plan_import, list_of(offsets),
+                   commit_options(reset=reset, rewind_only=rewind_only),
                    plan := Object(lib.krc_plan_free))
         return Plan(self, plan)
 
@@ -491,7 +508,7 @@ def reset_target(to: int | datetime.datetime | None, to_time_ms: int | None,
 
 class Plan(Rows[Change]):
     """The changes of a reset, an import or a migration.  No offset changes before apply()."""
-    is_complete: bool  # False: a migration leaves a partition unchanged, or a copy is incomplete
+    is_complete: bool  # False: a group will miss records, or a migration leaves one unchanged
     groups: Mapping[str, Group]  # those that it changes, if they exist
     old_offsets: Offsets  # all their offsets before the change
 

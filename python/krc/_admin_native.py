@@ -71,7 +71,7 @@ class Migration(Structure):
 class Change(Structure):
     _fields_ = [*fields(c_char_p, "group topic"), ("partition", c_int32), ("status", c_int),
                 *fields(c_int64, "old_offset new_offset wanted_offset"), ("warning", c_char_p),
-                ("migration", POINTER(Migration))]
+                ("migration", POINTER(Migration)), ("skipped", c_int64)]
 
 
 class Comparison(Structure):
@@ -180,6 +180,7 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_committed_put_from": (c_int, P, P, c_size_t, ERROR),
     "krc_admin_fetch_offsets": (c_int, P, c_char_p, P, OUT, OUT, ERROR),
     "krc_admin_check_offsets": (c_int, P, P, P, ERROR),
+    "krc_admin_may_hide_groups": (c_int, P, ERROR),
     "krc_admin_set_offsets": (c_int, P, P, P, ERROR),
     "krc_admin_delete_offsets": (c_int, P, P, P, ERROR),
     "krc_admin_delete_group": (c_int, P, c_char_p, P, ERROR),

@@ -174,13 +174,14 @@ class Comparison:
 
 
 class ChangeStatus(enum.Enum):
-    """The last four occur only in migrations and restores."""
+    """APPLIED_EARLIER to SKIPPED occur only in migrations and restores."""
     PLANNED = 0  # Plan.apply will commit it
     APPLIED = 1
     APPLIED_EARLIER = 2  # by a run with the same report; it is left alone
     NOT_FOUND = 3  # there is no offset to commit: see the evidence
     AHEAD = 4  # the group is further on in the target, and stays there
     SKIPPED = 5  # the group has members, and is left alone: see the warning
+    BEHIND = 6  # `rewind_only` leaves it alone, so the new offset is the old one
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -195,6 +196,7 @@ class Change:
     wanted_offset: int | None  # differs from the new one if it is outside the log
     warning: str | None  # why an import was not checked against its log, or a change is left out
     migration: Migration | None  # None: the plan is not a migration
+    skipped: int = 0  # how many unread offsets a reset or an import skips
 
 
 @dataclass(frozen=True, kw_only=True)

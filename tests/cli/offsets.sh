@@ -126,7 +126,8 @@ same 'JSON there and back' "$(cat "$dir/all.csv")" "$("$KRC" offsets export --st
 expect 1 '' "krc: DIR/all.csv: line 4, column 1: groups \"my \"own\", group\" and \"default\" cannot both become group \"other\"" import "$dir/all.csv" --store "$db" -g other
 
 echo '=1+1,t,0,5' | "$KRC" offsets import --store "$dir/formula.db" >"$dir/plan" 2>&1
-expect 0 '"=1+1",t,0,5' 'krc: warning: a spreadsheet would run the name "=1+1" as a formula: import the columns as text, or export with -J' \
+expect 0 "'group,'topic,partition,offset
+\"'=1+1\",t,0,5" '' \
     export --store "$dir/formula.db"
 expect 0 't,0,5' '' export --store "$dir/formula.db" -g =1+1
 
@@ -224,17 +225,24 @@ b txns 0 0 5 189 189 189 184 0
 c txns 0 0 189 189 189 189 0 0
 d nowhere 3 - 1 - - - - -" "$(left_out '3 partitions' a)" lag --store "$dir/four.db" -d "$LOGS"
 
+deleted() {
+    echo "krc: trimmed-0: group default gets the log start 52 instead of offset $1, because the" \
+        'records between them were deleted; read those from an archive, if there is one'
+}
+
 # offsets that are none: said, marked, and no lag of 0
 printf 'txns,0,10070\ntrimmed,0,7\nnowhere,3,1\n' >"$dir/none.csv"
-expect 0 'GROUP TOPIC PARTITION CURRENT-OFFSET NEW-OFFSET
+expect 1 '' 'krc: txns-0: offset 10070 of group "default" is beyond the end of the log, 189; '\
+'nothing changed; if the offset is from another cluster, translate it, and to skip all records, '\
+'reset to the latest offset' import "$dir/none.csv" --store "$dir/inside.db" -d "$LOGS"
+expect 3 'GROUP TOPIC PARTITION CURRENT-OFFSET NEW-OFFSET
 default nowhere 3 - 1
-default trimmed 0 - 52
-default txns 0 - 189' "krc: nowhere-3: cannot check offset 1 against the log: the log \
+default trimmed 0 - 52' "krc: nowhere-3: cannot check offset 1 against the log: the log \
 directories have no partition nowhere-3
-krc: trimmed-0: offset 7 is out of range; using 52
-krc: txns-0: offset 10070 is out of range; using 189
-$three_new" \
-    import "$dir/none.csv" --store "$dir/inside.db" -d "$LOGS"
+$(deleted 7)
+krc: committed 2 offsets
+krc: 2 offsets are new; to undo that, use krc offsets delete" \
+    import "$dir/none.csv" --store "$dir/inside.db" -d "$LOGS" -t trimmed -t nowhere
 "$KRC" offsets import "$dir/none.csv" --store "$dir/none.db" >"$dir/plan" 2>"$dir/err" || exit 1
 expect 0 "$title NOTE
 default nowhere 3 - 1 - - - - - -
@@ -306,8 +314,8 @@ expect 0 "$plan
 default trimmed 0 60 9" "$unchecked
 $dry" reset --store "$db" -t trimmed --to-offset 9
 sql "SELECT offset FROM offsets WHERE topic = 'trimmed' AND group_id = 'default'" 60
-expect 0 "$plan
-default trimmed 0 60 52" "krc: trimmed-0: offset 9 is out of range; using 52
+expect 3 "$plan
+default trimmed 0 60 52" "$(deleted 9)
 $dry" reset --store "$db" -t trimmed --to-offset 9 -d "$LOGS"
 expect 0 "$plan
 default txns-open 0 100 0" "$dry" reset --store "$db" -t txns-open --to-earliest -d "$LOGS"
@@ -322,7 +330,7 @@ expect 0 "$plan
 default txns-open 0 100 0" "$unchecked
 $dry" reset --store "$db" -t txns-open --shift-by -1000
 expect 0 "$plan
-default txns-open 0 100 199" "krc: txns-open-0: offset 1100 is out of range; using 199
+default txns-open 0 100 199" "krc: txns-open-0: the shift stops at the end of the log, 199
 $dry" reset --store "$db" -t txns-open --shift-by 1000 -d "$LOGS"
 expect 1 '' 'krc: partition 5 of topic txns-open: the group has no committed offset there' \
     reset --store "$db" -t txns-open:5 --shift-by 1
@@ -374,7 +382,11 @@ default t 3 4 5" "$unchecked" reset --store "$db" -t '^t$' --shift-by +1 --execu
 printf 'default,t,0,8\ndefault,t,2,5\n' >"$dir/plan.csv"
 expect 0 "$plan
 default t 0 5 8
-default t 2 5 5" "$unchecked" reset --store "$db" --from-file "$dir/plan.csv" --execute
+default t 2 5 5" "$unchecked
+krc: consumers skip up to 3 unread records; --rewind-only leaves alone each partition that would \
+move forward
+krc: to undo it, run krc offsets reset with -g default -t t:0 --to-offset 5 --execute" \
+    reset --store "$db" --from-file "$dir/plan.csv" --execute
 sql "SELECT partition, from_offset, to_offset, lost_from = lost_to, reason FROM resets
      WHERE topic = 't' ORDER BY id" '0||4|1|reset by the user
 2||4|1|reset by the user

@@ -109,8 +109,8 @@ def planned(text):
 
 
 def check_targets(bootstrap):
-    """Each kind of target has the same meaning as in Kafka's tool, also beyond the ends of logs."""
-    for target in (["--to-earliest"], ["--to-latest"], ["--to-current"], ["--to-offset", "115"],
+    """Each kind of target has the same meaning as in Kafka's tool, also for a shift past a log's end."""
+    for target in (["--to-earliest"], ["--to-latest"], ["--to-current"], ["--to-offset", "95"],
                    ["--shift-by", "-10"], ["--shift-by", "95"], ["--by-duration", "PT1H"],
                    ["--by-duration", "PT0S"], ["--to-datetime", "2001-02-03T04:05:06.789"]):
         want = kafka_groups(bootstrap, "--reset-offsets", *target, "--export", "--all-topics",
@@ -134,6 +134,26 @@ def check_reset(bootstrap):
         committed(listed("-b", bootstrap, "-g", "g"))["plain", 1]]))
     run("offsets", "list", "-b", bootstrap, "-g", "nobody").expect(1).expect_word(
         "the cluster has no group nobody")
+
+
+def check_accidents(folder, bootstrap, helper):
+    """What would skip records by accident, or have no effect, is refused or left alone."""
+    group = ("-b", bootstrap, "-g", "careful")
+    helper("commit", "careful", "plain", 0, 10)
+    with open(f"{folder}/far.csv", "w") as file:
+        file.write("plain,0,5000\n")
+    run("offsets", "import", *group, f"{folder}/far.csv").expect(1).expect_word("beyond the end")
+    run("offsets", "reset", *group, "--to-datetime", "2999-01-01", "--execute").expect(2)
+    run("offsets", "reset", *group, "--by-duration", "PT0S", "--rewind-only", "--execute").expect(0)
+    check("nothing has moved", differ([{("plain", 0): 10}], [committed(listed(*group))]))
+    run("offsets", "reset", *group, "--to-earliest", "--execute").expect(0)
+    check("all partitions of the topic", differ([{("plain", p): 0 for p in range(TOPICS["plain"])}],
+                                                [committed(listed(*group))]))
+    store = f"{folder}/copied.db"
+    run("read", *group, "-t", "plain", "-e", "--store", store, "--commit").expect(0)
+    run("offsets", "reset", *group, "--to-earliest", "--execute").expect(1).expect_word(
+        f"--store {store}")
+    run("offsets", "delete", *group, "--execute").expect(0)
 
 
 def summaries(*place):
@@ -362,6 +382,7 @@ def check_offsets():
         attempt("CSV, both ways", check_csv, folder, broker.bootstrap)
         attempt("targets", check_targets, broker.bootstrap)
         attempt("reset", check_reset, broker.bootstrap)
+        attempt("accidents", check_accidents, folder, broker.bootstrap, helper)
         for protocol in ("classic", "consumer"):
             attempt(f"a group at work, {protocol}", check_members, folder, broker.bootstrap,
                     protocol)

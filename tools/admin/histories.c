@@ -82,7 +82,7 @@ static int answers_differently(const krc *logs, const struct krc_archived_partit
     return rc < 0 ? krc_doubt_if_unreadable(rc) : again.offset != query->offset;
 }
 
-/* Returns 1 if it has warned. */
+/* Returns 1, and explains it in `error`, if a later history has another answer. */
 static int ask_again(const krc *logs, const struct krc_offset_query *q, const struct krc_uuid *id,
                      krc_error *error)
 {
@@ -94,23 +94,47 @@ static int ask_again(const krc *logs, const struct krc_offset_query *q, const st
     while (rc == 0 && (h = next_other_log(h, id)) != NULL)
         rc = answers_differently(logs, p, h, q, error);
     if (rc == 1)
-        krc_admin_report(logs->config, KRC_FOUND_OFFSET_UNPROVEN,
-                         KRC_IN_PARTITION(q->topic, q->partition),
-                         "%s-%d: offset %lld is from the log before it was truncated or recreated, "
-                         "and a later history has another: set archive.history=%d for the current "
-                         "log, or %d to keep this one",
-                         q->topic, (int)q->partition, (long long)q->offset,
-                         (int)krc_number_for_newest(h), (int)p->history->number);
+        (void)krc_fail(error, KRC_E_STATE,
+                       "%s-%d: offset %lld is from the log before it was truncated or recreated, "
+                       "and a later history has another: set archive.history=%d for the current "
+                       "log, or %d to keep this one",
+                       q->topic, (int)q->partition, (long long)q->offset,
+                       (int)krc_number_for_newest(h), (int)p->history->number);
     return rc;
+}
+
+static int report_other_answers(const krc *logs, const struct krc_offset_query *queries,
+                                size_t count, const struct krc_uuid *id, enum krc_found kind,
+                                krc_error *error)
+{
+    krc_error why;
+    int differs = 0;
+    for (const struct krc_offset_query *q = queries; q < queries + count; q++) {
+        if (differs && q->partition == q[-1].partition && strcmp(q->topic, q[-1].topic) == 0)
+            continue;
+        if ((differs = ask_again(logs, q, id, &why)) < 0)
+            return krc_return(differs, &why, error);
+        if (differs)
+            krc_admin_report(logs->config, kind, KRC_IN_PARTITION(q->topic, q->partition), "%s",
+                             why.message);
+    }
+    return KRC_OK;
 }
 
 int krc_ask_other_histories(const krc *logs, const struct krc_offset_query *queries, size_t count,
                             const struct krc_uuid *id, krc_error *error)
 {
-    int has_warned = 0;
-    for (size_t i = 0; i < count; i++)
-        if (!has_warned || queries[i].partition != queries[i - 1].partition ||
-            strcmp(queries[i].topic, queries[i - 1].topic) != 0)
-            KRC_TRY(has_warned = ask_again(logs, &queries[i], id, error));
-    return KRC_OK;
+    return report_other_answers(logs, queries, count, id, KRC_FOUND_OFFSET_UNPROVEN, error);
+}
+
+int krc_report_left_out_answers(const krc *logs, const struct krc_offset_query *queries,
+                                size_t count, krc_error *error)
+{
+    return report_other_answers(logs, queries, count, NULL, KRC_FOUND_LEFT_OUT, error);
+}
+
+int krc_need_one_answer(const krc *logs, const struct krc_offset_query *query, krc_error *error)
+{
+    int rc = ask_again(logs, query, NULL, error);
+    return rc == 1 ? KRC_E_STATE : rc;
 }

@@ -18,6 +18,14 @@ int32_t krc_next_other_history(const krc *logs, const char *topic, int32_t parti
 int krc_ask_other_histories(const krc *logs, const struct krc_offset_query *queries, size_t count,
                             const struct krc_uuid *id, krc_error *error) KRC_MUST_USE;
 
+/* The same for a result that consists of these offsets, which is then incomplete. */
+int krc_report_left_out_answers(const krc *logs, const struct krc_offset_query *queries,
+                                size_t count, krc_error *error) KRC_MUST_USE;
+
+/* The same for an offset that is to be committed: it fails with KRC_E_STATE instead. */
+int krc_need_one_answer(const krc *logs, const struct krc_offset_query *query,
+                        krc_error *error) KRC_MUST_USE;
+
 /* Warns that there is a later history, for a job that does not get a reader's event at the log end. */
 void krc_mention_later_history(const krc *logs, const char *topic, int32_t partition);
 

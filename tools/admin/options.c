@@ -15,8 +15,8 @@
 #include "base/vec.h"
 
 struct krc_options {
-    uint64_t given; /* a sum of KRC_USES */
     struct value {
+        bool is_given;
         int64_t number;
         const char **texts; /* one, unless the option is repeatable */
         size_t count;
@@ -93,6 +93,7 @@ static const struct row {
     enum { BY_SETTER, SWITCH, NUMBER, TEXT, REPEATABLE } type;
     int64_t least, most, default_value;
     check_fn *check;
+    enum krc_option goes_with;
 } option_rows[KRC_OPTION_COUNT] = {
     ROW(GROUP, "group", TEXT),
     ROW(PARTIAL, "partial", SWITCH),
@@ -100,6 +101,7 @@ static const struct row {
     ROW(EXACT, "exact", SWITCH),
     ROW(READ_MAX, "read-max", NUMBER, .least = 1, .most = INT64_MAX),
     ROW(RESET, "reset", SWITCH),
+    ROW(REWIND_ONLY, "rewind-only", SWITCH, .goes_with = KRC_OPTION_RESET),
     ROW(TO_GROUP, "to-group", TEXT),
     ROW(MAP_TOPIC, "map-topic", REPEATABLE, .check = check_pair),
     ROW(TOPIC_PREFIX, "topic-prefix", TEXT, .check = check_prefix),
@@ -167,11 +169,12 @@ static int find(const char *name, krc_error *error)
     if (name == NULL)
         return krc_fail(error, KRC_E_INVALID, "the option name is NULL");
     struct krc_nearest nearest = krc_nearest(name);
-    for (int i = 0; option_rows[i].type != BY_SETTER; i++)
-        if (strcmp(option_rows[i].name, name) == 0)
+    for (int i = 0; i < KRC_OPTION_COUNT; i++)
+        if (option_rows[i].name != NULL && strcmp(option_rows[i].name, name) == 0)
             return i;
-    for (int i = 0; option_rows[i].type != BY_SETTER; i++)
-        krc_nearest_consider(&nearest, option_rows[i].name, strlen(option_rows[i].name));
+    for (int i = 0; i < KRC_OPTION_COUNT; i++)
+        if (option_rows[i].name != NULL)
+            krc_nearest_consider(&nearest, option_rows[i].name, strlen(option_rows[i].name));
     if (krc_nearest_is_near(&nearest))
         return krc_fail(error, KRC_E_INVALID, "unknown option \"%s\"; the nearest is \"%s\"", name,
                         nearest.name);
@@ -246,7 +249,7 @@ int krc_options_set(krc_options *options, const char *name, const char *value, k
     KRC_TRY(option_rows[i].type == SWITCH   ? set_switch(options, i, value, error)
             : option_rows[i].type == NUMBER ? set_number(options, i, value, error)
                                             : set_text(options, i, value, error));
-    options->given |= UINT64_C(1) << i;
+    options->values[i].is_given = true;
     return KRC_OK;
 }
 
@@ -272,7 +275,7 @@ int krc_options_select(krc_options *options, const char *topic, int32_t partitio
     if (options->selection == NULL && (options->selection = krc_committed_list_new()) == NULL)
         return krc_fail_nomem(error, sizeof *options->selection);
     KRC_TRY(krc_committed_add(options->selection, &row, error));
-    options->given |= KRC_USES(SELECTION);
+    options->values[KRC_OPTION_SELECTION].is_given = true;
     return KRC_OK;
 }
 
@@ -280,16 +283,14 @@ void krc_options_set_progress(krc_options *options, krc_progress_fn *progress, v
 {
     options->progress = progress;
     options->arg = arg;
-    options->given &= ~KRC_USES(PROGRESS);
-    options->given |= progress != NULL ? KRC_USES(PROGRESS) : 0;
+    options->values[KRC_OPTION_PROGRESS].is_given = progress != NULL;
 }
 
 void krc_options_set_filter(krc_options *options, krc_wants_fn *wants, void *arg)
 {
     options->wants = wants;
     options->wants_arg = arg;
-    options->given &= ~KRC_USES(FILTER);
-    options->given |= wants != NULL ? KRC_USES(FILTER) : 0;
+    options->values[KRC_OPTION_FILTER].is_given = wants != NULL;
 }
 
 /* ---- Copying --------------------------------------------------------------------------------- */
@@ -300,9 +301,9 @@ int krc_options_copy(krc_options **copy, const krc_options *options, krc_error *
     krc_options *to = *copy = krc_options_new();
     if (to == NULL)
         return krc_fail_nomem(error, sizeof *to);
-    to->given = options->given;
-    for (int i = 0; i < KRC_OPTION_SELECTION; i++) {
+    for (int i = 0; i < KRC_OPTION_COUNT; i++) {
         const struct value *value = &options->values[i];
+        to->values[i].is_given = value->is_given;
         to->values[i].number = value->number;
         for (size_t k = 0; k < value->count; k++)
             KRC_TRY(set_text(to, i, value->texts[k], error));
@@ -328,16 +329,18 @@ bool krc_options_renew_filter(krc_options *copy, const krc_options *from)
 
 static bool is_given(const krc_options *options, enum krc_option option)
 {
-    return options != NULL && (options->given >> option & 1) != 0;
+    return options != NULL && options->values[option].is_given;
 }
 
 int krc_options_check(const krc_options *options, uint64_t used, const char *function,
                       krc_error *error)
 {
-    for (int i = 0; i < KRC_OPTION_COUNT; i++)
-        if (is_given(options, i) && (used >> i & 1) == 0)
+    for (int i = 0; i < KRC_OPTION_COUNT; i++) {
+        int bit = i < KRC_OPTION_BITS ? i : (int)option_rows[i].goes_with;
+        if (is_given(options, i) && (used >> bit & 1) == 0)
             return krc_fail(error, KRC_E_INVALID, "%s does not use %s", function,
                             krc_option_label(options, i));
+    }
     return KRC_OK;
 }
 

@@ -76,11 +76,15 @@ enum krc_option {
     KRC_OPTION_SELECTION,
     KRC_OPTION_PROGRESS,
     KRC_OPTION_FILTER,
+    KRC_OPTION_BITS,
+    /* The following options have no bit of their own.  Each is accepted wherever the option in its
+     * row's field `goes_with` is. */
+    KRC_OPTION_REWIND_ONLY = KRC_OPTION_BITS,
     KRC_OPTION_COUNT
 };
 
 #define KRC_USES(name) (UINT64_C(1) << KRC_OPTION_##name)
-_Static_assert(KRC_OPTION_COUNT <= 64, "KRC_USES needs one bit of a uint64_t for each option");
+_Static_assert(KRC_OPTION_BITS <= 64, "KRC_USES needs one bit of a uint64_t for each option");
 
 /* Fails with KRC_E_INVALID if an option is set that is not among `used`, a sum of KRC_USES. */
 int krc_options_check(const krc_options *options, uint64_t used, const char *function,

@@ -3,6 +3,7 @@
  * commit.to.group, the group gets the offsets afterwards, for other tools to see; a failure of that
  * does not stop the writing.
  */
+#include "consumer/commit/mirror_mark.h"
 #include "replay/starts.h"
 
 static int recover(struct krc_replay_run *run, krc_error *error)
@@ -24,6 +25,9 @@ static void note_group(struct krc_partition_writer *writer, const struct krc_com
     if (writer->client == NULL || !writer->run->config->group_commit || writer->cannot_note ||
         writer->run->group_unreachable)
         return;
+    const struct krc_mirror_mark mark =
+        krc_mirror_mark_of(KRC_MIRROR_OF_OUTPUT, writer->run->options->to);
+    entry.metadata = krc_bytes_of(mark.text);
     writer->has_noted = true;
     int rc = krc_writer_send_commit(writer, &entry, &error);
     if (rc >= 0) {

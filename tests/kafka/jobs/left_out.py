@@ -150,16 +150,18 @@ def a_replay_cannot_commit(place):
     expect_line(place.run(job + " -g other --to {dir}/other"), 1, "group other", "grant Read")
 
 
-def a_reset_covers_a_part(place):
+def a_reset_covers_its_topics(place):
     place.helper("create", "app-partly", 4)
     for partition in range(3):
         place.send("app-partly", "abc", partition)
     place.helper("commit", "app-partly", "app-partly", 0, 1)
     reset = "offsets reset {app} -g app-partly --execute"
-    expect_line(place.run(reset + " --to-earliest"), 0, "leaves out 2 partitions", "-t app-partly")
+    done = place.run(reset + " --to-earliest")
+    expect_line(done, 0)
+    same("the partitions of a reset", 4, done.out.count(b"\napp-partly "))
     place.helper("trim", "app-partly", 0, 2)
-    expect_line(place.run(reset + " --to-current"), 0, "app-partly-0: offset 0 is")
-    expect_line(place.run(reset + " --to-earliest -t app-partly"), 0)
+    expect_line(place.run(reset + " --to-current"), 3, "the log start 2 instead of offset 0")
+    expect_line(place.run(reset + " --to-current"), 0)
 
 
 def only_a_marker_has_expired(place):
@@ -190,7 +192,7 @@ PARTS = (
     a_pattern_has_lost_an_acl,
     an_added_partition_has_lost_records,
     a_replay_cannot_commit,
-    a_reset_covers_a_part,
+    a_reset_covers_its_topics,
     only_a_marker_has_expired,
     a_hidden_transaction_is_young,
 )

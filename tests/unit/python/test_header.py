@@ -80,7 +80,7 @@ def test_python_has_all_of_the_admin_header():
     assert {name for name in functions if not name.endswith(("_count", "_find", "_name"))} \
         - {"krc_admin_event_next", "krc_group_owner", "krc_committed_put",
            "krc_options_set_filter", "krc_findings_add_offsets", "krc_admin_source",
-           "krc_admin_plan_large_migration", "krc_admin_may_hide_groups", "krc_plan_print_json",
+           "krc_admin_plan_large_migration", "krc_plan_print_json",
            "krc_translation_read", "krc_translation_partitions", "krc_translation_is_directory",
            "krc_admin_translate"} \
         == set(_admin_native.FUNCTIONS)

@@ -1,5 +1,5 @@
 /*
- * Plans resets and imports: new offsets that are kept inside their logs.
+ * Plans resets and imports, and checks the new offsets against their logs.
  */
 #include <stdlib.h>
 
@@ -8,7 +8,9 @@
 #include "admin/histories.h"
 #include "admin/lag/lag_api.h"
 #include "admin/options.h"
+#include "admin/groups/mirrored.h"
 #include "admin/groups/service_mark.h"
+#include "base/clock.h"
 
 /* ---- Applying a reset ------------------------------------------------------------------------ */
 
@@ -48,8 +50,25 @@ static int prepare_reset(krc_admin *admin, krc_plan *plan, struct krc_committed_
     return rc;
 }
 
-static const struct krc_plan_kind reset_kind = {"reset by the user", .prepare = prepare_reset},
-                                  import_kind = {.reason = "imported by the user"};
+/* A shift may aim below offset 0, where no records were ever written. */
+static void report_deleted(const krc_plan *plan, krc_findings *findings)
+{
+    const struct krc_change *c;
+    for (size_t i = 0; (c = krc_plan_at(plan, i)) != NULL; i++) {
+        int64_t wanted = c->wanted_offset < 0 ? 0 : c->wanted_offset;
+        if (c->status != KRC_CHANGE_BEHIND && c->new_offset > wanted)
+            krc_tell(
+                findings, KRC_FOUND_OFFSETS_LOST,
+                KRC_IN_OFFSETS(c->topic, c->partition, wanted, c->new_offset, .group = c->group),
+                "%s-%d: group %s gets the log start %lld instead of offset %lld, because the "
+                "records between them were deleted; read those from an archive, if there is one",
+                c->topic, (int)c->partition, c->group, (long long)c->new_offset, (long long)wanted);
+    }
+}
+
+static const struct krc_plan_kind reset_kind = {"reset by the user", .prepare = prepare_reset,
+                                                .sum_up = report_deleted},
+                                  import_kind = {"imported by the user", .sum_up = report_deleted};
 
 /* ---- Planning a reset ------------------------------------------------------------------------ */
 
@@ -57,6 +76,7 @@ struct resetting {
     krc_admin *admin;
     enum krc_reset_target target;
     int64_t value;
+    bool only_rewinds;
     krc_error *error;
 };
 
@@ -144,18 +164,49 @@ static int find_wanted(const struct resetting *r, struct krc_change *c,
     return log != NULL ? KRC_OK : refuse(r, c, "no offset is that large");
 }
 
+/* The log's end is no substitute: the offset is probably one of another log, and all unread records
+ * would be skipped.  Only a shift forward asks to skip at least those. */
+static int check_end(const struct resetting *r, const struct krc_change *c, int64_t end)
+{
+    bool is_shift_to_end = r->target == KRC_TO_SHIFTED && c->old_offset <= end;
+    if (c->wanted_offset <= end || is_shift_to_end)
+        return KRC_OK;
+    return krc_fail(
+        r->error, KRC_E_OUT_OF_RANGE,
+        "%s-%d: offset %lld of group \"%s\" is beyond the end of the log, %lld; nothing "
+        "changed; if the offset is from another cluster, translate it, and to skip all "
+        "records, reset to the latest offset",
+        c->topic, (int)c->partition, (long long)c->wanted_offset, c->group, (long long)end);
+}
+
+/* Derives the new offset from the wanted one.  `log` is NULL if it is unknown. */
+static int place_in_log(const struct resetting *r, struct krc_change *c,
+                        const struct krc_log_offsets *log)
+{
+    int64_t start = log == NULL ? 0 : log->log_start_offset;
+    int64_t end = log == NULL ? INT64_MAX : krc_log_end_of(log);
+    KRC_TRY(check_end(r, c, end));
+    c->new_offset = c->wanted_offset < start ? start
+                    : c->wanted_offset > end ? end
+                                             : c->wanted_offset;
+    int64_t first_unread = c->old_offset > start ? c->old_offset : start;
+    if (r->only_rewinds && c->new_offset > (c->old_offset < 0 ? start : c->old_offset)) {
+        c->status = KRC_CHANGE_BEHIND;
+        c->new_offset = c->old_offset;
+    } else if (c->old_offset >= 0 && c->new_offset > first_unread) {
+        c->skipped = c->new_offset - first_unread;
+    }
+    return KRC_OK;
+}
+
 static int plan_partition(const struct resetting *r, krc_plan *plan, struct krc_planned *p,
                           const struct krc_offset_query *log)
 {
     const struct krc_committed *old = krc_committed_find(plan->old_offsets, p->change.group,
                                                          p->change.topic, p->change.partition);
+    const struct krc_log_offsets range = log == NULL ? (struct krc_log_offsets){0} : range_of(log);
     KRC_TRY(find_wanted(r, &p->change, log));
-    int64_t offset = p->change.wanted_offset;
-    if (log != NULL && r->target != KRC_TO_CURRENT) {
-        struct krc_log_offsets range = range_of(log);
-        offset = krc_nearest_in_log(&range, offset);
-    }
-    p->change.new_offset = offset < 0 ? 0 : offset;
+    KRC_TRY(place_in_log(r, &p->change, log == NULL ? NULL : &range));
     bool stays = old != NULL && old->offset == p->change.new_offset;
     p->offset_id = (struct krc_uuid){{0}}; /* the commit takes the log's */
     p->leader_epoch = stays ? old->leader_epoch : -1;
@@ -163,7 +214,7 @@ static int plan_partition(const struct resetting *r, krc_plan *plan, struct krc_
     return KRC_OK;
 }
 
-/* Warns if the new offset is an answer of the log, and another history of an archive has another one. */
+/* Fails if the new offset is an answer of the log, and another history of an archive has another one. */
 static int check_other_histories(const struct resetting *r, const krc *logs,
                                  const struct krc_change *c, const struct krc_offset_query *log)
 {
@@ -172,9 +223,10 @@ static int check_other_histories(const struct resetting *r, const krc *logs,
         kind = KRC_OFFSET_FOR_TIME;
     else if (r->target == KRC_TO_EARLIEST || c->new_offset > c->wanted_offset)
         kind = KRC_LOG_START_OFFSET;
-    else if (r->target != KRC_TO_LATEST && c->new_offset == c->wanted_offset)
+    else if (r->target != KRC_TO_LATEST &&
+             (c->new_offset == c->wanted_offset || c->status == KRC_CHANGE_BEHIND))
         return KRC_OK;
-    return krc_ask_other_histories(logs, &log[kind], 1, NULL, r->error);
+    return krc_need_one_answer(logs, &log[kind], r->error);
 }
 
 /* The plan has its partitions and their old offsets. */
@@ -202,6 +254,10 @@ static int check_reset(const struct resetting *r, const char *group)
     if (r->target == KRC_TO_OFFSET && r->value < 0)
         return krc_fail(r->error, KRC_E_INVALID,
                         "cannot reset to offset %lld: must be 0 or greater", (long long)r->value);
+    if (r->target == KRC_TO_TIME && r->value > krc_now_ms())
+        return krc_fail(r->error, KRC_E_OUT_OF_RANGE,
+                        "cannot reset to a time in the future, because all unread records would be "
+                        "skipped; check its time zone, or reset to the latest offset");
     return r->target <= KRC_TO_TIME
                ? krc_admin_need_logs(r->admin, "a reset to the start, the end or a time", r->error)
                : KRC_OK;
@@ -216,6 +272,23 @@ static int choose_committed(const krc_committed_list *old, const krc_committed_l
         if (selection == NULL || krc_committed_find(selection, "", row->topic, KRC_ALL_PARTITIONS))
             KRC_TRY(krc_committed_put(chosen, row->group, row->topic, row->partition, -1, error));
     return KRC_OK;
+}
+
+/* Adds the other partitions of the topics in which the group has an offset. */
+static int choose_siblings(const krc *logs, const char *group, const krc_committed_list *old,
+                           krc_committed_list *chosen, krc_error *error)
+{
+    const struct krc_committed *row;
+    krc_committed_list *topics = krc_committed_list_new();
+    int rc = topics == NULL ? krc_fail_nomem(error, sizeof *topics) : KRC_OK;
+    for (size_t i = 0; rc >= 0 && (row = krc_committed_at(old, i)) != NULL; i++) {
+        const struct krc_committed topic = krc_committed_of("", row->topic, KRC_ALL_PARTITIONS, -1);
+        rc = krc_committed_add(topics, &topic, error);
+    }
+    if (rc >= 0)
+        rc = krc_expand_selection(logs, topics, group, chosen, error);
+    krc_committed_list_free(topics);
+    return rc;
 }
 
 /* A plan that commits the rows as they are. */
@@ -239,6 +312,8 @@ static int choose(const struct resetting *r, const char *group, const krc *logs,
                             : choose_committed(old, selection, chosen, r->error);
     if (rc >= 0 && selection != NULL)
         rc = krc_expand_selection(logs, selection, group, chosen, r->error);
+    else if (rc >= 0 && r->target <= KRC_TO_OFFSET)
+        rc = choose_siblings(logs, group, old, chosen, r->error);
     if (rc >= 0 && krc_committed_count(chosen) == 0)
         rc = krc_fail(r->error, KRC_E_NOT_FOUND,
                       "nothing to reset: group \"%s\" has no committed offset; select its topics",
@@ -273,31 +348,46 @@ static int plan_reset(const struct resetting *r, const char *group,
                            selection != NULL ? selection : old);
 }
 
+/* Ends the planning for groups whose consumers keep their positions elsewhere. */
+static int check_other_owners(const krc_admin *admin, krc_plan *plan, krc_error *error)
+{
+    KRC_TRY(krc_plan_refuse_mirrored(admin, plan, error));
+    krc_plan_unmark_services(admin, plan);
+    return KRC_OK;
+}
+
 int krc_admin_plan_reset(krc_admin *admin, const char *group, enum krc_reset_target target,
                          int64_t value, const krc_options *options, krc_plan **plan,
                          krc_error *error)
 {
     krc_error why = {0};
-    const struct resetting r = {admin, target, value, &why};
+    const struct resetting r = {admin, target, value,
+                                krc_option_number(options, KRC_OPTION_REWIND_ONLY), &why};
     *plan = NULL;
-    int rc = krc_options_check(options, KRC_USES(SELECTION), __func__, &why);
+    int rc = krc_options_check(options, KRC_USES(SELECTION) | KRC_USES(RESET), __func__, &why);
     if (rc >= 0)
         rc = plan_reset(&r, group, krc_options_selection(options), plan);
     if (rc >= 0)
-        krc_plan_unmark_services(admin, *plan);
+        rc = check_other_owners(admin, *plan, &why);
     return krc_plan_return(rc, plan, &why, error);
 }
 
 /* ---- Planning an import ---------------------------------------------------------------------- */
 
-static int keep_inside(krc_plan *plan, struct krc_planned *p, const struct krc_lag *lag,
-                       krc_error *error)
+/* A store may have offsets of partitions that are on another disk, or that the user may not see. */
+static int keep_inside(const struct resetting *r, krc_plan *plan, struct krc_planned *p,
+                       const struct krc_lag *lag)
 {
-    if (lag->error.code < 0) {
-        p->change.warning = lag->error.message;
-        return krc_plan_keep_text(plan, &p->change.warning, error);
+    bool is_known = lag->error.code >= 0;
+    if (!is_known && (r->admin->store == NULL || lag->error.code != KRC_E_NOT_FOUND)) {
+        *r->error = lag->error;
+        krc_error_in(r->error, "cannot check offset %lld of %s-%d against the log",
+                     (long long)p->change.wanted_offset, p->change.topic, (int)p->change.partition);
+        return lag->error.code;
     }
-    p->change.new_offset = krc_nearest_in_log(&lag->log, p->change.new_offset);
+    p->change.warning = is_known ? NULL : lag->error.message;
+    KRC_TRY(krc_plan_keep_text(plan, &p->change.warning, r->error));
+    KRC_TRY(place_in_log(r, &p->change, is_known ? &lag->log : NULL));
     if (p->change.new_offset != p->change.wanted_offset)
         p->leader_epoch = -1;
     return KRC_OK;
@@ -322,29 +412,32 @@ static int explain_unchecked(krc *logs, const krc_committed_list *offsets, krc_p
     return KRC_OK;
 }
 
-static int keep_all_inside(krc *logs, const krc_committed_list *offsets, krc_plan *plan,
-                           krc_error *error)
+static int keep_all_inside(const struct resetting *r, krc *logs, const krc_committed_list *offsets,
+                           krc_plan *plan)
 {
     krc_lag_list *lags;
-    int rc = krc_locate_offsets(logs, offsets, &lags, error);
+    int rc = krc_locate_offsets(logs, offsets, &lags, r->error);
     for (size_t i = 0; rc >= 0 && i < plan->count; i++)
-        rc = keep_inside(plan, &plan->list[i], krc_lag_at(lags, i), error);
+        rc = keep_inside(r, plan, &plan->list[i], krc_lag_at(lags, i));
     krc_lag_list_free(lags);
-    return rc < 0 ? rc : explain_unchecked(logs, offsets, plan, error);
+    return rc < 0 ? explain_missing(r, rc, logs, offsets)
+                  : explain_unchecked(logs, offsets, plan, r->error);
 }
 
 /* The groups come first: that a store is of another cluster explains why topic ids differ. */
-static int plan_import(krc_admin *admin, const krc_committed_list *offsets, bool is_reset,
-                       krc_plan **plan, krc_error *error)
+static int plan_import(krc_admin *admin, const krc_committed_list *offsets,
+                       const krc_options *options, krc_plan **plan, krc_error *error)
 {
-    const struct resetting r = {admin, KRC_TO_OFFSET, .error = error};
+    const struct resetting r = {admin, KRC_TO_OFFSET, .error = error,
+                                .only_rewinds = krc_option_number(options, KRC_OPTION_REWIND_ONLY)};
+    bool is_reset = krc_option_number(options, KRC_OPTION_RESET);
     const struct krc_committed *row;
     krc *logs;
     KRC_TRY(begin_plan(&r, is_reset ? &reset_kind : &import_kind, offsets, plan));
     /* so that a cluster that is down is waited for only once */
     KRC_TRY(krc_admin_logs(admin, admin->isolation, krc_refresh_topics, NULL, &logs, error));
     KRC_TRY(krc_plan_read_groups(admin, *plan, error));
-    if (is_reset) /* an import may succeed although its groups cannot be read */
+    if (is_reset || r.only_rewinds) /* an import may succeed although its groups cannot be read */
         KRC_TRY(krc_groups_first_error((*plan)->groups, error));
     KRC_TRY(krc_admin_logs(admin, admin->isolation, krc_refresh_topics, offsets, &logs, error));
     for (size_t i = 0; (row = krc_committed_at(offsets, i)) != NULL; i++)
@@ -352,7 +445,9 @@ static int plan_import(krc_admin *admin, const krc_committed_list *offsets, bool
     if (is_reset)
         return explain_missing(&r, plan_offsets(&r, logs, *plan), logs, offsets);
     keep_topic_ids(*plan, logs);
-    return logs == NULL ? KRC_OK : keep_all_inside(logs, offsets, *plan, error);
+    for (size_t i = 0; logs == NULL && i < (*plan)->count; i++)
+        KRC_TRY(place_in_log(&r, &(*plan)->list[i].change, NULL));
+    return logs == NULL ? KRC_OK : keep_all_inside(&r, logs, offsets, *plan);
 }
 
 int krc_admin_plan_import(krc_admin *admin, const krc_committed_list *offsets,
@@ -366,8 +461,8 @@ int krc_admin_plan_import(krc_admin *admin, const krc_committed_list *offsets,
     if (rc >= 0 && krc_committed_count(offsets) == 0)
         rc = krc_fail(&why, KRC_E_INVALID, "nothing to import: the list is empty");
     if (rc >= 0)
-        rc = plan_import(admin, offsets, krc_option_number(options, KRC_OPTION_RESET), plan, &why);
+        rc = plan_import(admin, offsets, options, plan, &why);
     if (rc >= 0)
-        krc_plan_unmark_services(admin, *plan);
+        rc = check_other_owners(admin, *plan, &why);
     return krc_plan_return(rc, plan, &why, error);
 }

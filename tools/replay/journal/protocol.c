@@ -3,6 +3,7 @@
  * passes their confirmations on to the group, and ends the writers that have waited for their last
  * one.
  */
+#include "consumer/commit/mirror_mark.h"
 #include "kafka/cluster/cluster.h"
 #include "replay/job.h"
 #include "replay/journal/rewrite.h"
@@ -39,6 +40,8 @@ static int commit_to_group(struct krc_replay_job *job, struct krc_commit_entry *
         cluster->member,
         krc_coordinator_of(&cluster->coordinators, KRC_GROUP, job->run->config->group_id),
         .entries = entries};
+    const struct krc_mirror_mark mark =
+        krc_mirror_mark_of(KRC_MIRROR_OF_OUTPUT, job->run->options->to);
     if (entries == NULL || commit.coordinator == NULL)
         return krc_fail_nomem(error, job->count * sizeof *entries);
     for (size_t i = 0; i < job->count; i++) {
@@ -47,7 +50,8 @@ static int commit_to_group(struct krc_replay_job *job, struct krc_commit_entry *
         if (topic == NULL)
             continue;
         entries[commit.count++] = (struct krc_commit_entry){
-            topic, w->place.partition, w->confirmed.offset, .epoch = w->confirmed.epoch};
+            topic, w->place.partition, w->confirmed.offset, .epoch = w->confirmed.epoch,
+            .metadata = krc_bytes_of(mark.text)};
         w->noted_offset = w->confirmed.offset;
         krc_warn_if_group_moves_back(w, w->noted_offset);
     }

@@ -15,7 +15,7 @@ START_TEST(all_targets)
         int64_t value, wanted, offset;
     } rows[] = {{KRC_TO_EARLIEST, 0, 2, 2},  {KRC_TO_LATEST, 0, 10, 10},
                 {KRC_TO_TIME, 9000, 10, 10}, {KRC_TO_OFFSET, 7, 7, 7},
-                {KRC_TO_OFFSET, 50, 50, 13}, {KRC_TO_SHIFTED, -1, 3, 3},
+                {KRC_TO_OFFSET, 1, 1, 2},    {KRC_TO_SHIFTED, -1, 3, 3},
                 {KRC_TO_SHIFTED, -9, -5, 2}, {KRC_TO_SHIFTED, INT64_MAX, INT64_MAX, 13},
                 {KRC_TO_CURRENT, 5, 4, 4}};
     serve_lock();
@@ -24,12 +24,17 @@ START_TEST(all_targets)
     serve_unlock();
     open_admin(&admin, CLUSTER);
     commit(admin, "g,t,0,4");
+    FAILS(reset(KRC_TO_OFFSET, 14), KRC_E_OUT_OF_RANGE, "beyond the end of the log, 13");
+    FAILS(reset(KRC_TO_TIME, INT64_MAX), KRC_E_OUT_OF_RANGE, "in the future");
+    with("rewind-only", "false", NULL);
+    OK(krc_options_select(options, "t", 0, &error));
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         OK(reset(rows[i].target, rows[i].value));
         const struct krc_change *c = krc_plan_at(plan, 0);
         ck_assert_msg(krc_plan_count(plan) == 1 && c->old_offset == 4 &&
                           c->wanted_offset == rows[i].wanted && c->new_offset == rows[i].offset,
                       "row %zu: %s", i, changes());
+        ck_assert(krc_plan_is_complete(plan) == (rows[i].wanted >= 2));
     }
     set("isolation.level", "read_uncommitted");
     open_admin(&admin, CLUSTER);
@@ -86,7 +91,7 @@ START_TEST(members_that_join_after_the_plan)
     OK(reset(KRC_TO_EARLIEST, 0));
     join_group();
     FAILS(krc_admin_apply(admin, plan, NULL, &error), KRC_E_BUSY, "m1");
-    ck_assert_str_eq(changes(), "t-0 4>0 planned; ");
+    ck_assert_str_eq(changes(), "t-0 4>0 planned; t-1 -1>0 planned; ");
     OK(reset(KRC_TO_EARLIEST, 0));
     ck_assert_uint_eq(krc_group_at(krc_plan_groups(plan), 0)->member_count, 1);
 }
@@ -95,7 +100,7 @@ END_TEST
 START_TEST(an_import_keeps_metadata_unless_it_is_a_reset)
 {
     static const char text[] =
-        "{\"group\":\"g\",\"topic\":\"t\",\"partition\":0,\"offset\":50,\"metadata\":\"m\"}";
+        "{\"group\":\"g\",\"topic\":\"t\",\"partition\":0,\"offset\":10,\"metadata\":\"m\"}";
     open_admin(&admin, CLUSTER | STORE);
     FAILS(krc_admin_plan_import(admin, NULL, NULL, &plan, &error), KRC_E_INVALID, "is empty");
     for (int is_import = 0; is_import <= 1; is_import++) {

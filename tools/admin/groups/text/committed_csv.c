@@ -162,9 +162,16 @@ static int take_header(struct table *t)
     return krc_cells_next(&t->header, t->in->error);
 }
 
+/* If a column's name begins with an apostrophe, an apostrophe before a cell only keeps it text in a
+ * spreadsheet.  One that drops those apostrophes also drops that of the name. */
 static const char *text_of(const struct table *t, enum krc_file_field field)
 {
-    return t->columns[field] == NONE ? NULL : krc_cell_text(&t->cells, t->columns[field]);
+    if (t->columns[field] == NONE)
+        return NULL;
+    const char *text = krc_cell_text(&t->cells, t->columns[field]);
+    const char *name = krc_cell_text(&t->header, t->columns[field]);
+    bool is_escaped = *name == '\'' && strchr(name + 1, '\'') == NULL && *text == '\'';
+    return text + is_escaped;
 }
 
 /* Whether the cells `i` and `i + 1` may be one number, split at its separator of thousands. */

@@ -32,13 +32,29 @@ static bool needs_quotes(const char *field)
     return false;
 }
 
-static void write_quoted(const char *field, FILE *out)
+/* Quotes do not stop a spreadsheet from evaluating a cell, and it may trim blanks first. */
+static bool is_formula(const char *name)
 {
-    if (!needs_quotes(field)) {
+    name += strspn(name, " \n");
+    return *name != '\0' && strchr("=+-@\t\r", *name) != NULL;
+}
+
+static bool has_formula(const krc_committed_list *list, bool with_group)
+{
+    const struct krc_committed *row;
+    for (size_t i = 0; (row = krc_committed_at(list, i)) != NULL; i++)
+        if (row->offset >= 0 && ((with_group && is_formula(row->group)) || is_formula(row->topic)))
+            return true;
+    return false;
+}
+
+static void write_quoted(const char *field, bool as_text, FILE *out)
+{
+    if (!as_text && !needs_quotes(field)) {
         fputs(field, out);
         return;
     }
-    putc('"', out);
+    fputs(as_text ? "\"'" : "\"", out);
     for (; *field != '\0'; field++) {
         if (*field == '"')
             putc('"', out);
@@ -48,12 +64,13 @@ static void write_quoted(const char *field, FILE *out)
 }
 
 /* Escapes unprintable characters only for a terminal, because files must be readable again. */
-static bool write_csv_field(const char *field, bool to_terminal, FILE *out)
+static bool write_csv_field(const char *field, bool escapes, bool to_terminal, FILE *out)
 {
+    bool as_text = escapes && (is_formula(field) || *field == '\'');
     char *printable = to_terminal ? krc_printable_copy(field, strlen(field)) : NULL;
     if (to_terminal && printable == NULL)
         return false;
-    write_quoted(to_terminal ? printable : field, out);
+    write_quoted(to_terminal ? printable : field, as_text, out);
     putc(',', out);
     free(printable);
     return true;
@@ -67,18 +84,23 @@ static bool may_seem_shifted(const struct krc_committed *row)
     return row->topic[strspn(row->topic, "0123456789")] == '\0' && is_split;
 }
 
+/* An apostrophe keeps a name text.  A name may also begin with one, so a header whose names begin
+ * with an apostrophe tells the reader to drop it (committed_csv.c). */
 bool krc_committed_write_csv(const krc_committed_list *list, bool with_group, bool to_terminal,
                              FILE *out)
 {
     const struct krc_committed *row;
+    bool escapes = has_formula(list, with_group);
+    if (escapes)
+        fprintf(out, "%s'topic,partition,offset\n", with_group ? "'group," : "");
     for (size_t i = 0; (row = krc_committed_at(list, i)) != NULL; i++) {
         if (row->offset < 0)
             continue;
-        if (with_group && !write_csv_field(row->group, to_terminal, out))
+        if (with_group && !write_csv_field(row->group, escapes, to_terminal, out))
             return false;
         if ((with_group && may_seem_shifted(row)) || krc_is_total_label(row->topic))
             fprintf(out, "\"%s\",", row->topic);
-        else if (!write_csv_field(row->topic, to_terminal, out))
+        else if (!write_csv_field(row->topic, escapes, to_terminal, out))
             return false;
         fprintf(out, "%" PRId32 ",%" PRId64 "\n", row->partition, row->offset);
     }

@@ -148,14 +148,16 @@ END_TEST
 
 START_TEST(odd_names_survive_an_export)
 {
-    static const char *const exports[] = {"g,\"0\",12,345\n\n", "g,\"7\",12,345\n\n",
-                                          "g,2024,0,5\n\n",     "\"#g\",t,0,5\n\n",
-                                          "\" g\",t,0,5\n\n",   "\"g\xc2\xa0\",t,0,5\n\n",
-                                          "a;b;1;2,t,0,5\n\n",  "group,partition,0,5\n\n",
-                                          "-,-,0,5\n\n",        "\"0\",1,2,3\n\n"};
+    static const char *const exports[] = {
+        "g,\"0\",12,345\n\n", "g,\"7\",12,345\n\n",      "g,2024,0,5\n\n",
+        "\"#g\",t,0,5\n\n",   "\" g\",t,0,5\n\n",        "\"g\xc2\xa0\",t,0,5\n\n",
+        "a;b;1;2,t,0,5\n\n",  "group,partition,0,5\n\n", "\"0\",1,2,3\n\n"};
     for (size_t i = 0; i < COUNT(exports); i++)
         ck_assert_str_eq(read_text(exports[i], NULL), exports[i]);
     ck_assert_str_eq(read_text(HEADER "g,7,12,345\n", NULL), exports[1]);
+    const char *dashes = "'group,'topic,partition,offset\n\"'-\",\"'-\",0,5\n\n";
+    ck_assert_str_eq(read_text("-,-,0,5\n\n", NULL), dashes);
+    ck_assert_str_eq(read_text(dashes, NULL), dashes);
     const char *totals = "g,A,0,5\ng,\"Total\",0,5\ng,total,0,5\n\n";
     ck_assert_str_eq(read_text(totals, NULL), totals);
 }
