@@ -93,8 +93,6 @@ def test_a_migration_commits_only_if_the_history_is_chosen(twice, tmp_path):
         ("offsets at", 1),
         ("offsets lag STORE", 1),
         ("offsets list STORE", 1),
-        ("offsets reset STORE --to-latest", 1),
-        ("offsets reset STORE --to-offset 99", 1),
         ("offsets reset STORE --to-offset 9", 0),
         ("offsets reset STORE --to-earliest", 0),
         ("topics", 1),
@@ -106,10 +104,18 @@ def test_a_migration_commits_only_if_the_history_is_chosen(twice, tmp_path):
 )
 def test_other_commands(twice, line, warnings):
     words = *line.replace("STORE", f"-gg --store {twice.folder}/db").split(), "-tt", "-d"
-    default = krc(*words, twice.archive, status=3 if words[0] in ("read", "txns") else 0)
+    is_result = words[0] in ("read", "txns") or words[1] == "at"
+    default = krc(*words, twice.archive, status=3 if is_result and warnings else 0)
     chosen = krc(*words, twice.archive, "-Xarchive.history=1", status=0)
     assert default.stderr.count("archive.history=2") == warnings
     assert default.stdout == chosen.stdout and "archive.history" not in chosen.stderr
+
+
+@pytest.mark.parametrize("target", ["--to-latest", "--shift-by=99"])
+def test_a_reset_needs_one_answer(twice, target):
+    reset = "offsets", "reset", "-gg", "--store", twice.folder / "db", "-tt", target, "-d"
+    assert "archive.history=2" in krc(*reset, twice.archive, status=1).stderr
+    krc(*reset, twice.archive, "-Xarchive.history=1", status=0)
 
 
 def test_a_truncated_log(s):
@@ -118,5 +124,5 @@ def test_a_truncated_log(s):
     s.cluster.truncate(("a", 0), 2)
     s.cluster.produce(("a", 0))
     s.back_up(status=None)
-    said = krc("offsets", "at", "-d", s.archive, "-ta", status=0).stderr
+    said = krc("offsets", "at", "-d", s.archive, "-ta", status=3).stderr
     assert said.count("archive.history=2") == 1 and "a-0" in said

@@ -40,7 +40,7 @@ offsets lag {old} -g billing --exact
 offsets lag {old} --all-groups
 offsets at @-1h {old} -t {all}
 offsets export {old} -g billing
-offsets reset {old} -g billing --to-datetime -1h
+offsets reset {old} -g billing --to-datetime -1h --rewind-only
 read {old} -t {all} -e --strict
 read {old} -t {all} -e --tail 1 --strict
 read {old} -t {all} -o @-1h --count --strict

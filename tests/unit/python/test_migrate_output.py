@@ -72,6 +72,7 @@ def test_an_import_says_what_it_did_and_how_to_undo_it(tmp_path):
 def test_a_pattern_is_no_group(tmp_path):
     krc("offsets", "import", "--store", tmp_path / "krc.db", input=b"app,t,0,5")
     words = "--store", tmp_path / "krc.db", "-t", "t:0", "--to-offset", 1, "--execute"
-    assert "not a pattern" in krc("offsets", "reset", "-g", "^app-.*", *words, text=True).stderr
+    refused = krc("offsets", "reset", "-g", "^app-.*", *words, text=True, status=1)
+    assert "not a pattern" in refused.stderr
     assert "not a pattern" not in krc("offsets", "reset", "-g", "app", *words, text=True).stderr
     assert "--strict" not in krc("offsets", "import", "--help", text=True).stdout

@@ -142,13 +142,6 @@ def test_a_copy_of_a_replay_is_not_moved(group, tmp_path):
     assert b'/lake"' in done.stderr
 
 
-def test_a_pattern_creates_no_group(tmp_path):
-    place = "--store", tmp_path / "krc.db"
-    logs.krc("offsets", "import", *place, "-g", "billing", input=b"t,0,1\n")
-    logs.krc("offsets", "reset", *place, "-g", "bill*", "-tt:0", "--to-offset=0", "--execute",
-             status=1)
-
-
 NAMES = ["=1+1", "+a", "-old", "@x", " =pad", "\t=tab", '=HYPERLINK("a","b")', "'=1+1", "'", "g"]
 
 
