@@ -6,8 +6,6 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/error.h"
-
 /* How the names of secrets end, in properties, variables, URLs and connection strings. */
 static const char endings[] = "password\0passwd\0pwd\0secret\0token\0signature\0jaas.config\0"
                               "user.info\0keystore.key\0key.pem\0access_key\0accesskey\0";
@@ -74,7 +72,7 @@ static size_t length_of_secret(const char *text, const char *at)
     return is_value ? length_of_value(text, at) : 0;
 }
 
-KRC_COLD bool krc_has_secret(const char *text)
+bool krc_has_secret(const char *text)
 {
     for (const char *at = text; *at != '\0'; at++)
         if (length_of_secret(text, at) > 0)
@@ -82,7 +80,7 @@ KRC_COLD bool krc_has_secret(const char *text)
     return false;
 }
 
-KRC_COLD void krc_hide_secrets(char *text, size_t size)
+void krc_hide_secrets(char *text, size_t size)
 {
     const size_t mark = strlen(KRC_HIDDEN);
     for (char *at = text; *at != '\0'; at++) {
