@@ -90,7 +90,8 @@ class Rolling:
         check(f"{group}, passed", f"{never} are never read: {row}" if never else None)
         had = here.count("read_committed", BUSY)
         again = sum(count - unread[record] for record, count in gets.items() if record in had)
-        check(f"{group}, repeats", None if again <= row["again"] else f"{again} are repeated: {row}")
+        is_bounded = again <= row["again"]
+        check(f"{group}, repeats", None if is_bounded else f"{again} are repeated: {row}")
         return "this offset is earlier" in row["evidence"]
 
     def run(self):

@@ -119,7 +119,7 @@ def the_json_is_bounded(folder, registry):
 def all_schemas_are_bounded(folder, registry):
     for number in range(3, 103):
         registry.add(number, json.dumps({"type": "enum", "name": "E", "symbols": ["x" * 900000]}))
-    done = run("read", "-f", "%o", *log(folder, *map(frame, range(3, 103))), "-r", registry.url)
+    done = run("read", "-f", "%S", *log(folder, *map(frame, range(3, 103))), "-r", registry.url)
     done.expect(1).expect_word("the schemas need over 67108864 bytes")
 
 

@@ -81,6 +81,7 @@ START_TEST(all_properties)
         {"commit.manual", "false"},
         {"commit.to.group", "false"},
         {"config.file", ""},
+        {"config.file.borrower", "none"},
         {"connections.max.idle.ms", "540000"},
         {"decode.connect.types", "false"},
         {"save.schemas", "false"},
