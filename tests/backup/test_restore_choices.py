@@ -73,7 +73,7 @@ def test_as_it_was_deletes_nothing_without_force(s):
 def test_lost_replicas_are_reported_until_they_are_chosen(s, limit, replicas):
     s.back_up()
     s.target.tell(limit)
-    status = 3 if replicas > 0 else 0  # the target's default may be enough
+    status = 0 if replicas == "-1" else 3  # the target's default may be enough
     assert "had 2 replicas" in plan(s, status=status)
     plan(s, "--replication-factor", 0, status=2)
     s.restore(status=status)
