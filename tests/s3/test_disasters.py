@@ -241,7 +241,7 @@ def test_until_counts_the_earlier_records_that_it_leaves_out(target, skewed, tmp
     elif kind != "disk":
         krc("replay", "-d", skewed, "--to", path, "--rotate", 1, *BACKUPS[kind].split())
     backup = {"disk": ["-d", skewed], "dump": ["--jsonl", path]}.get(kind, ["-d", path])
-    assert target.plan(*backup, *UNTIL) == 10
+    assert target.plan(*backup, *UNTIL, status=3) == 10
     assert "--until leaves out 900 earlier records, because" in target.said
     for ms, count in ((10, 10), (10**8, 1200)):
         assert target.plan(*backup, "--until", f"@{TIME + ms}") == count
@@ -254,6 +254,6 @@ def test_that_count_reads_only_files_with_times_on_both_sides(target, skewed, tm
     for base in (200, 400, 600, 1000, 800):
         segment = path / f"t-0/{base:020}.log"
         segment.write_bytes(bytes(segment.stat().st_size))
-        assert target.plan("-d", path, *UNTIL) == 10
+        assert target.plan("-d", path, *UNTIL, status=3) == 10
         wanted = "789 earlier records, and maybe" if base == 800 else "900 earlier records, because"
         assert wanted in target.said

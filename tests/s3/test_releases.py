@@ -60,7 +60,8 @@ def test_prune(minio, proxy, of_format_1, name):
     prefix = Prefix(minio)
     play(proxy, of_format_1[name], prefix)
     krc("replay", *SOURCE, "--to", prefix, "--format", name)
-    own, prune = prefix.names(own=True), ["prune", prefix, "--execute", "--before"]
+    own = prefix.names(own=True)
+    prune = ["prune", prefix, "--not-compacted", "--execute", "--before"]
     krc(*prune, "@2001-01-01")
     assert len(prefix.files()) == 2
     said = krc(*prune, "@now").stderr
