@@ -4,7 +4,7 @@
  * The group gets only durable offsets.  A commit inside the application's transaction may still be
  * rolled back, so its offsets are *unproven* until krc has read them back after that transaction.
  */
-#include "consumer/commit/mirror_mark.h"
+#include "base/mirror_mark.h"
 #include "consumer/commit/private.h"
 #include "store/host.h"
 

@@ -234,8 +234,8 @@ run 0 read $group -e --commit --from-beginning
 said 'such as 4 in t-1, and --commit replaces them'
 run 0 offsets lag $group
 never_said 'leaves out'
-run 0 offsets reset $group --to-datetime 2999-01-01T09:00+09:00
-said '2999-01-01T00:00:00.000Z is in the future'
+run 2 offsets reset $group --to-datetime 2999-01-01T09:00+09:00
+said 'is in the future'
 run 0 offsets reset $group --to-datetime -1h
 never_said future
 

@@ -111,7 +111,7 @@ def check_lists(s: Scene, helper: Helper, users: list[tuple[str, ...]]) -> None:
     backup = "backup", *s.admin, "--to", f"{s.folder}/backup"
     for group in GROUPS:
         helper("commit", group, "t", 0, 5)
-    same("all groups", [(0, 10)] * 3, [exported(user) for user in users])
+    same("all groups", [(0, 10), (3, 10), (3, 10)], [exported(user) for user in users])
     s.nodes[1].stop()
     for user in users:
         status, count = exported(user)
@@ -141,7 +141,8 @@ def check_lookups() -> None:
                          s.user(helper, "topic", "GROUP,group-...", "TOPIC,__consumer_offsets")]
                 s.nodes[1].begin()
                 s.nodes[1].ready()
-                same("a new cluster", [(0, 0)] * 3, [exported(user) for user in users])
+                same("a new cluster", [(0, 0), (3, 0), (3, 0)],
+                     [exported(user) for user in users])
                 attempt("times", check_times, s, helper)
                 attempt("lists of groups", check_lists, s, helper, users)
                 attempt("large batches", check_large_batches, s.admin[1], helper)

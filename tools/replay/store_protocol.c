@@ -3,7 +3,7 @@
  * commit.to.group, the group gets the offsets afterwards, for other tools to see; a failure of that
  * does not stop the writing.
  */
-#include "consumer/commit/mirror_mark.h"
+#include "base/mirror_mark.h"
 #include "replay/starts.h"
 
 static int recover(struct krc_replay_run *run, krc_error *error)

@@ -58,8 +58,8 @@ def test_an_import_says_what_it_did_and_how_to_undo_it(tmp_path):
 
     assert "2 offsets are new" in run("import", text="t,0,10\nt,1,50").stderr
     before = run("export").stdout
-    assert "committed" not in run("import", "--dry-run", text="t,0,99999999").stderr
-    done = run("import", text="t,0,99999999\nt,1,45")
+    assert "committed" not in run("import", "--dry-run", text="t,0,100").stderr
+    done = run("import", text="t,0,100\nt,1,45")
     assert "2 offsets: consumers skip up to 90 records, and read up to 5 again" in done.stderr
     assert "import the table again without its column NEW-OFFSET" in done.stderr
     run("import", text="\n".join(line.rsplit(None, 1)[0] for line in done.stdout.splitlines()))

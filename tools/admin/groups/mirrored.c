@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "base/shell.h"
-#include "consumer/commit/mirror_mark.h"
+#include "base/mirror_mark.h"
 
 /* Returns what follows the prefix, or NULL.  The metadata may be NULL. */
 static const char *name_after(const char *metadata, const char *prefix)

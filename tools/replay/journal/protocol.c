@@ -3,7 +3,7 @@
  * passes their confirmations on to the group, and ends the writers that have waited for their last
  * one.
  */
-#include "consumer/commit/mirror_mark.h"
+#include "base/mirror_mark.h"
 #include "kafka/cluster/cluster.h"
 #include "replay/job.h"
 #include "replay/journal/rewrite.h"

@@ -1,7 +1,7 @@
 /*
  * Writes the commit metadata of a group that only has a copy of its offsets.
  */
-#include "consumer/commit/mirror_mark.h"
+#include "base/mirror_mark.h"
 
 #include <stdbool.h>
 #include <stdio.h>

@@ -3,8 +3,8 @@
  * the place that decides, so that a reset of the group can be refused.  The mark is one of the two
  * prefixes, followed by a percent-encoded name, which is empty if it would be too long.
  */
-#ifndef KRC_CONSUMER_COMMIT_MIRROR_MARK_H
-#define KRC_CONSUMER_COMMIT_MIRROR_MARK_H
+#ifndef KRC_BASE_MIRROR_MARK_H
+#define KRC_BASE_MIRROR_MARK_H
 
 #define KRC_MIRROR_OF_STORE "krc-copy store="
 #define KRC_MIRROR_OF_OUTPUT "krc-copy output="
