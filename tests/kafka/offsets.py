@@ -109,7 +109,7 @@ def planned(text):
 
 
 def check_targets(bootstrap):
-    """Each kind of target has the same meaning as in Kafka's tool, also for a shift past a log's end."""
+    """Each kind of target means the same as in Kafka's tool, also a shift past a log's end."""
     for target in (["--to-earliest"], ["--to-latest"], ["--to-current"], ["--to-offset", "95"],
                    ["--shift-by", "-10"], ["--shift-by", "95"], ["--by-duration", "PT1H"],
                    ["--by-duration", "PT0S"], ["--to-datetime", "2001-02-03T04:05:06.789"]):
