@@ -20,7 +20,7 @@ for flags in '' '--format segment' '--format parquet' '--rotate 1h' '--grep 1'; 
     run 0 verify -d "$to"
     same "records with $flags" 228 "$(sqlite3 "$to/krc.db" 'SELECT sum(delivered) FROM histories')"
 done
-run 0 prune "$dir/replay3" --before @now --execute
+run 0 prune "$dir/replay3" --before @now --not-compacted --execute
 run 0 replay -d "$LOGS" -t txns --to "sqlite:$dir/table.db"
 same 'rows of a table' 228 "$(sqlite3 "$dir/table.db" 'SELECT count(*) FROM records')"
 
