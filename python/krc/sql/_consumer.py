@@ -21,7 +21,6 @@ from .. import (
     errors,
 )
 from .. import Consumer as KafkaConsumer
-from .._calls import shown
 from ._bad_records import Handler, OnBad
 from ._ending import Ending
 from ._failures import WrongFunction
@@ -105,9 +104,7 @@ class Consumer(Generic[Connection]):
                 "lambda: psycopg.connect(DSN), lambda: django.db.connection, or a sessionmaker"
             )
         if group_offsets not in (None, "follow", "ignore"):
-            raise errors.InvalidError(
-                f'group_offsets must be "follow" or "ignore", not {shown(group_offsets)}'
-            )
+            raise errors.InvalidError('group_offsets must be "follow" or "ignore"')
         self.__group_offsets = group_offsets
         self.__connect, self.__on_event, self.__stats = connect, on_event, stats
         self.__bridge: Bridge | None = None  # during run_async()
@@ -304,7 +301,7 @@ def flattened(names: Iterable[object]) -> list[str]:
         elif isinstance(name, Iterable):
             found += flattened(name)
         else:
-            raise TypeError(f"a topic must be a str, not {shown(name)}")
+            raise TypeError(f"a topic must be a str, not {type(name).__name__}")
     return found
 
 

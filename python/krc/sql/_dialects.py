@@ -11,7 +11,6 @@ from collections.abc import Callable, Mapping
 from typing import NamedTuple
 
 from .. import errors
-from .._calls import shown
 
 FORMAT_VERSION = 1
 
@@ -223,7 +222,6 @@ def schema(dialect: str) -> str:
     """
     if dialect not in DIALECTS:
         raise errors.InvalidError(
-            f'there is no dialect {shown(dialect)}: '
-            'pass "sqlite", "postgresql", "mariadb" or "mysql8"'
+            'there is no such dialect: pass "sqlite", "postgresql", "mariadb" or "mysql8"'
         )
     return "\n".join(f"{table.format_map(DIALECTS[dialect].words)};" for table in TABLES.values())
