@@ -195,7 +195,7 @@ same 'why' "krc: in the target: group \"one\" in $dir/in.db cannot move to a clu
 printf 'txns,0,5000000\ntrimmed,0,3\n' >"$dir/far.csv"
 run 0 offsets import --store "$dir/far.db" -g one "$dir/far.csv"
 same 'beyond the end, and below the start' 3 "$(migrate --store "$dir/far.db" -g one \
-    --to-log-dir "$b" --to-store "$dir/far-b.db" --same-offsets --execute)"
+    --to-log-dir "$b" --to-store "$dir/far-b.db" --same-offsets --execute --force)"
 same 'what it says' 'TOPIC PARTITION FROM-OFFSET TO-OFFSET VERDICT REPROCESSED EVIDENCE
 trimmed 0 3 52 same 0 the target has the same offsets, but offset 3 is below the start, 52
 txns 0 5000000 189 same 4999811 the target has the same offsets, but offset 5000000 is beyond the end, 189' \

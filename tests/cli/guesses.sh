@@ -267,7 +267,7 @@ never_said 'older than'
 run 0 read -d "$dir/late" --until @1700000000009 --count
 said 'offset 2 of t-0 is 4 ms older than a record before it'
 said 'may be missing at the end'
-run 0 read $logs --until @1700000000009
+run 0 read $logs -t t --until @1700000000009
 never_said 'older than'
 run 0 read -b "$address" -t t --tail 2 -e
 said 'each of the 2 partitions'

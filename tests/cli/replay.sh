@@ -77,7 +77,7 @@ notes() {
 same 'notes about base64' valueBase64 "$(notes -t '^codec-' --jobs 3)"
 same 'notes about text' '' "$(notes -t compacted)"
 same 'notes with one form' '' "$(notes -t '^codec-' --encoding base64)"
-same 'notes about raw values' '' "$(notes -t '^codec-' --format raw)"
+same 'notes about raw values' '' "$(notes -t '^codec-' --format raw -D END-OF-VALUE)"
 
 # segments: krc reads the same records from them; first and next differ, for what was aborted and
 # left out at the ends is no offset of theirs
@@ -147,8 +147,8 @@ same 'segments end before a batch that holds too many' \
     "$(cat "$dir/out")"
 [ "$(wc -l <"$dir/out")" -gt 90 ] || same 'nearly 100 records' more "$(wc -l <"$dir/out")"
 
-for flags in '--format jsonl' '--format raw' '--format segment' '--compress zstd' '--compress gzip' \
-    '--rotate 1h' '--rotate 9KiB --compress zstd'; do
+for flags in '--format jsonl' '--format raw -D END-OF-VALUE' '--format segment' '--compress zstd' \
+    '--compress gzip' '--rotate 1h' '--rotate 9KiB --compress zstd'; do
     rm -rf "$to" "$dir/whole"
     for until in 4 40 41 53 140 141 1000; do
         run 0 replay -q -d "$LOGS" -t txns -t trimmed --to "$to" $flags --until "$until"

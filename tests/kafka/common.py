@@ -196,10 +196,10 @@ def records_of(lines):
     return records
 
 
-def read(folder, level):
+def read(folder, level, *flags):
     """The records that krc reads from a folder."""
     return records_of(krc("read", "-q", "-d", folder, "-J", "--encoding", "base64",
-                          "--isolation-level", level))
+                          "--isolation-level", level, *flags))
 
 
 def java_read(path):

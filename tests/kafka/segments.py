@@ -203,7 +203,7 @@ def digests(folder, level):
 
 def check_replay(replay, dumped):
     start = starts(replay.source)
-    records = read(replay.source, replay.level)
+    records = read(replay.source, replay.level, NEVER_STUCK)
     made = logs(replay.to)
     for log, paths in logs(replay.source).items():
         if log.startswith("__"):
