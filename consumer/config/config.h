@@ -87,7 +87,8 @@ struct krc_config {
     int64_t skip_corrupt;
     int64_t archive_history; /* archive.history, or 0 if unset */
     int64_t archive_start_ms, replay_start_ms, window_wait_ms, transaction_stuck_ms;
-    int64_t log_gaps; /* enum krc_gap_setting */
+    bool has_window_starts; /* krc_list_window_starts has judged the handle's range */
+    int64_t log_gaps;       /* enum krc_gap_setting */
     int64_t commit_interval_bytes;
     int64_t commit_interval_ms;
     int64_t commit_max_delay_ms;

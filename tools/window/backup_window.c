@@ -181,7 +181,7 @@ static void check_later_histories(const struct krc_backup_window *w,
                            "records; otherwise, read it with"
                          : "to get its records, read the range into a new output with",
                  (int)h->number);
-        remark_on_window(w, repeats ? KRC_KIND_REMARK : w->kind, h, text);
+        remark_on_window(w, repeats ? KRC_KIND_REMARK : KRC_KIND_WINDOW_UNPROVEN, h, text);
     }
 }
 

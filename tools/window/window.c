@@ -224,6 +224,7 @@ static int list_window_starts(krc *handle, struct krc_offset_query *queries, siz
     if (handle->client != NULL)
         return config->replay_start_ms < 0 ? check_cluster_starts(handle, queries, count, error)
                                            : KRC_OK;
+    handle->config->has_window_starts = true;
     struct krc_backup_window window = {until, doubt, tell_of_window, .arg = handle};
     int rc = check_starts_in_files(handle, queries, count, &window, error);
     krc_backup_window_free(&window);

@@ -101,12 +101,14 @@ def test_a_restore_spoils_only_the_windows_that_have_later_records(t, way):
     t.produce(tick())
     end = tick()
     t.back_up()
-    assert t.saved(way, start, inside) == ([0], False)
+    assert t.saved(way, start, inside) == ([0], False), t.said
     read = command("read", "-tt", "-d", t.backup, f"-o@{start}", f"--until=@{inside}", text=True)
     assert "only repeats" in read.stderr and "to get its records" not in read.stderr
     assert t.saved(way, start, saved) == ([0, 1], False)
     assert t.saved(way, idle, saved) == ([], False)
     assert t.saved(way, start, end) == ([0, 1], True) and "archive.history=2" in t.said
+    assert t.saved(way, start, "-0s") == ([0, 1], True)
+    command("read", "-tt", "-d", t.backup, f"-o@{start}", status=3)
 
 
 @pytest.mark.parametrize("source", ["saved", "export"])
@@ -132,8 +134,9 @@ def test_a_backup_judges_a_deleted_start_as_its_cluster_does(t, way, hours, size
     t.tell("trim t 0 2")
     t.retain(hours * HOUR, size)
     t.back_up()
-    for _ in range(2):
-        assert t.saved(way, T0, T0 + 9, tmp_path / "out") == t.export(way, T0, T0 + 9)
+    offsets, is_short = t.export(way, T0, T0 + 9)
+    for _ in range(2):  # only a cluster tells how many bytes retention.bytes has counted
+        assert t.saved(way, T0, T0 + 9, tmp_path / "out") == (offsets, is_short or size > 0)
     assert t.saved(way, T0 + 3, T0 + 9) == ([3], False)
     start = tick()
     t.produce(tick())

@@ -55,12 +55,20 @@ static const char *word_for_beginning(const struct krc_manifest_history *h)
     return beginning == KRC_BEGAN_BY_TRUNCATION ? "truncated" : "recreated";
 }
 
+/* window/backup_window.c knows whether a later history adds anything to a range of time. */
+static bool is_judged_as_window(const struct archive_source *s)
+{
+    const krc_config *config = s->base.config;
+    return s->copies.newest->history->manifest->settings.has_segments &&
+           (config->has_window_starts || config->replay_start_ms >= 0);
+}
+
 static bool remark_later_history(const struct archive_source *s, struct krc_event *event)
 {
     const struct krc_manifest_history *h = s->copies.newest->history;
     if (!s->copies.newest->is_default_history || h->is_newest)
         return false;
-    bool is_left_out = krc_has_later_records(h);
+    bool is_left_out = krc_has_later_records(h) && !is_judged_as_window(s);
     if (is_left_out)
         event->type = KRC_EVENT_INCOMPLETE;
     snprintf(event->message, sizeof event->message,
