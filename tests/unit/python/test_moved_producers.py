@@ -5,6 +5,7 @@ import re
 from dataclasses import replace
 
 import krc
+import logs
 import pytest
 from logs import krc as command
 from written_logs import Log, Record, batch, write_logs
@@ -217,3 +218,23 @@ def test_new_records_after_a_caught_up_group_are_no_repeats(tmp_path, source):
 def test_but_copies_of_expired_records_are(tmp_path):
     done = Sides(tmp_path, log(*A, start=110), log(*A, *A[100:105])).translate(120)
     assert done.returncode == 3 and "may reprocess up to 5 records" in done.stderr
+
+
+def test_a_producer_may_commit_in_the_target_what_it_has_aborted_in_the_source(tmp_path):
+    source = log(*A, *as_state("aborted", NEW[:2]))
+    sides = Sides(tmp_path, source, log(*A, *as_state("committed", NEW)))
+    assert sides.find(len(source.entries))[0].offset == 120
+
+
+def test_without_timestamps_a_new_record_may_equal_an_old_one(tmp_path):
+    sides = Sides(tmp_path, log(*A), log(*A, replace(A[7], second=3600), *NEW))
+    assert sides.find(120, ignore_timestamps=True)[0].offset == 120
+
+
+def test_many_new_records_are_no_repeats(tmp_path):
+    sides = Sides(tmp_path, log(*A), log(*A))
+    new = [logs.Record(b"%d" % i, None, logs.TIME + 10**7) for i in range(70000)]
+    (sides.new / f"t-0/{120:020}.log").write_bytes(logs.batch(120, new, leader_epoch=0))
+    (sides.new / "replication-offset-checkpoint").unlink()
+    done = sides.translate(100)
+    assert (done.returncode, done.stdout) == (0, "t,0,100"), done.stderr

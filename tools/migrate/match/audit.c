@@ -144,19 +144,27 @@ static void add_stretch(struct krc_audit *sum, const struct krc_audit *part)
     sum->next_offset = krc_least(sum->next_offset, part->next_offset);
 }
 
-/* Other records at the end may be those of the next stretch, after a hole.  So the stretch is then
- * cut back to the last record that the copy has. */
+/*
+ * Other records at the end may be those of the next stretch, after a hole.  So the stretch is then
+ * cut back to the last record that the copy has.  If contents recur so often that the stretch's end
+ * cannot be found in the copy, it takes all remaining records; its table has each content only once.
+ */
 static int audit_next_stretch(const struct walk *w, struct krc_audited_stretch *result)
 {
+    const struct krc_audit *audit = &result->audit;
     struct krc_stretch stretch = w->rest;
     stretch.records_max =
         krc_least(stretch.records_max, STEPS_PER_STRETCH * w->search->from->options->step_offsets);
     KRC_TRY(krc_audit_stretch(w->search, &stretch, result, w->error));
-    if (!result->audit.is_partial || !result->ends_with_others || result->copied == 0 ||
-        stretch.records_max == w->rest.records_max)
+    if (stretch.records_max == w->rest.records_max)
         return KRC_OK;
-    stretch.records_max = result->copied;
-    return krc_audit_stretch(w->search, &stretch, result, w->error);
+    if (audit->is_partial && result->ends_with_others && result->copied > 0) {
+        stretch.records_max = result->copied;
+        KRC_TRY(krc_audit_stretch(w->search, &stretch, result, w->error));
+    }
+    if (audit->is_partial && result->copied < audit->compared && audit->not_copied == 0)
+        return krc_audit_stretch(w->search, &w->rest, result, w->error);
+    return KRC_OK;
 }
 
 static int count_record(void *count, const struct krc_mark *mark, krc_error *error)
@@ -186,14 +194,12 @@ static int audit_all(struct walk *w)
         KRC_TRY(walk_in_step(w));
         KRC_TRY(audit_next_stretch(w, &part));
         add_stretch(w->audit, &part.audit);
-        bool is_at_limit = part.audit.compared == w->rest.records_max;
-        if (!part.audit.is_partial || is_at_limit || part.copied < part.audit.compared) {
-            /* Among equal records, the copy may end although none of them seems to be absent. */
-            w->audit->is_partial =
-                part.audit.is_partial && (is_at_limit || part.audit.not_copied == 0);
-            return part.audit.is_partial && !w->audit->is_partial ? count_uncopied(w, part.end)
-                                                                  : KRC_OK;
+        if (!part.audit.is_partial || part.audit.compared == w->rest.records_max) {
+            w->audit->is_partial = part.audit.is_partial;
+            return KRC_OK;
         }
+        if (part.copied < part.audit.compared)
+            return count_uncopied(w, part.end);
         KRC_TRY(advance(w, part.audit.compared, part.end, part.copy_end));
     }
 }

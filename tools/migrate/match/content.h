@@ -20,6 +20,7 @@ struct krc_mark {
      * producer id. */
     uint32_t writer;
     bool is_appended; /* the broker has set the timestamp */
+    bool is_transactional;
 };
 
 enum { KRC_SCHEMA_ID_END = 5 };

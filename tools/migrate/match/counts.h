@@ -34,7 +34,7 @@ struct krc_audit {
      * deliver. */
     int64_t extra;
     int64_t aborted_copies;
-    int64_t unexplained; /* how many of the `extra` records are not aborted copies */
+    int64_t unexplained; /* how many of the `extra` records are not surely aborted copies */
     /* The offset after the last copy of a processed or an aborted record; 0: there is none. */
     int64_t unwanted_end;
     /* The offset of the copy's first record from the group's new offset on; if there is none, the

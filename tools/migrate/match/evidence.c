@@ -163,8 +163,9 @@ static int describe_place(struct migrating *g, const struct krc_search *s,
                                                        : KRC_OK;
 }
 
-/* A second audit proves that a later offset skips only processed and aborted records.  If the source
- * has no record left, and all were read, that is only likely. */
+/* A second audit proves that a later offset skips only processed and aborted records.  That needs
+ * timestamps, because a new record may have the key and the value of an old one.  If the source has
+ * no record left, and all were read, it is only likely. */
 static int pass_unwanted(struct migrating *g, const struct krc_search *s,
                          const struct krc_audit *audit)
 {
@@ -176,7 +177,7 @@ static int pass_unwanted(struct migrating *g, const struct krc_search *s,
         return KRC_OK;
     if (s->window.count == 0 && audit->again > 0)
         g->m->clean_offset = g->to->log.last_stable_offset;
-    if (s->window.count == 0 || place.offset == 0)
+    if (s->window.count == 0 || place.offset == 0 || !s->timed)
         return KRC_OK;
     KRC_TRY(krc_audit_run(s, &place, &later, g->error));
     if (later.again != later.suspected || later.aborted_copies > 0 || later.first_absent >= 0 ||

@@ -289,6 +289,7 @@ int krc_migrate_log_mark(struct krc_migrate_log *side, const struct krc_record *
     mark->timestamp_ms = record->timestamp_ms;
     mark->writer = producer < 0 ? KRC_NO_WRITER : (uint32_t)(producer % UINT32_MAX) + 1;
     mark->is_appended = batch->item.records.timestamp_type == KRC_LOG_APPEND_TIME;
+    mark->is_transactional = batch->item.batch.header.transactional;
     side->has_schema_ids |= krc_has_schema_id(record->key) || krc_has_schema_id(record->value);
     return krc_content_of(record, side->options, scratch, &mark->content, error);
 }

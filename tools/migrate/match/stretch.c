@@ -12,7 +12,7 @@
 #include "base/vec.h"
 
 /* Further contents that are not among the unread records are not looked up: they count as read
- * again. */
+ * again, unless they are too new for that. */
 enum { STRANGERS_MAX = 1 << 16 };
 
 struct entry {
@@ -27,6 +27,7 @@ struct entry {
     bool is_late;    /* by its timestamp, it is not processed */
     bool is_newer;   /* by its timestamp, it is newer than a record that FROM still has */
     bool is_leading; /* the copy has it before the first unread record */
+    bool is_in_txn;  /* the copy has it in a transaction, out of step */
     int64_t seen_at; /* its last offset in the copy, out of step; -1: none */
 };
 
@@ -132,6 +133,7 @@ static void count_out_of_step(struct auditing *a, struct entry *entry, const str
 {
     entry->copies++;
     entry->seen_at = mark->offset;
+    entry->is_in_txn |= mark->is_transactional;
     a->earliest = krc_least(a->earliest, mark->timestamp_ms);
 }
 
@@ -166,6 +168,9 @@ static int take_copy(void *arg, const struct krc_mark *mark, krc_error *error)
     if (entry != NULL) {
         count_out_of_step(a, entry, mark);
         entry->is_leading |= a->cursor == 0;
+    } else if (krc_search_is_late(a->search, mark)) {
+        a->audit->extra++;
+        a->audit->unexplained++;
     } else {
         a->audit->again++;
     }
@@ -286,6 +291,7 @@ static int read_aborted_originals(struct auditing *a, krc_error *error)
 
 /* ---- Counting -------------------------------------------------------------------------------- */
 
+/* A producer that has moved may have repeated an aborted record, but only in a transaction. */
 static void count_unwanted(struct auditing *a)
 {
     struct krc_audit *audit = a->audit;
@@ -293,9 +299,9 @@ static void count_unwanted(struct auditing *a)
         const struct entry *e = &a->entries[i];
         if (e->aborted > 0)
             audit->aborted_copies += krc_least(e->aborted, surplus_of(e));
-        else if (e->offset < 0)
+        if (e->offset < 0 && (e->aborted <= 0 || e->is_in_txn))
             audit->unexplained += e->copies;
-        if (e->is_done || (e->aborted > 0 && e->offset < 0))
+        else if (e->is_done || e->offset < 0)
             audit->unwanted_end = krc_greatest(audit->unwanted_end, e->seen_at + 1);
     }
 }

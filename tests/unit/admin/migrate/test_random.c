@@ -467,11 +467,11 @@ static void check_in_steps(krc *from, krc *to, struct krc_migrate_options option
         return;
     struct outcome o = outcome_at(m.offset);
     count_by_content(&o, &lacking, &surplus);
-    ck_assert_msg(whole->missing <= 0 || m.is_incomplete || m.is_partial || !are_distinct(), "%s",
-                  what);
+    ck_assert_msg(m.is_partial == whole->is_partial, "%s", what);
+    ck_assert_msg(whole->missing <= 0 || m.is_incomplete || !are_distinct(), "%s", what);
     if (!are_distinct() || is_mixed)
         return;
-    ck_assert_msg(m.is_incomplete == whole->is_incomplete && !m.is_partial, "%s", what);
+    ck_assert_msg(m.is_incomplete == whole->is_incomplete, "%s", what);
     ck_assert_msg(m.missing < 0 || m.not_copied < 0 ||
                       (m.missing == o.missing && m.not_copied == o.not_copied),
                   "%s", what);
