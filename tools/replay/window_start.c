@@ -6,7 +6,7 @@
 #include "consumer/source/places.h"
 #include "replay/added.h"
 #include "window/backup_window.h"
-#include "window/deleted_start.h"
+#include "admin/settings/deleted_start.h"
 
 /* It is followed by the start and end times, and the log start offset or ENDED_BEFORE_START. */
 #define DOUBTED_START_PREFIX "krc-doubted-start "

@@ -12,7 +12,7 @@
 #include "consumer/private.h"
 #include "consumer/source/places.h"
 #include "window/backup_window.h"
-#include "window/deleted_start.h"
+#include "admin/settings/deleted_start.h"
 
 static bool has_found_time(const struct krc_offset_query *q)
 {

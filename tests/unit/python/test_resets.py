@@ -72,6 +72,23 @@ def test_deleted_records_make_the_result_incomplete(command, brokers, group, adm
     assert logs.krc("offsets", "reset", "--to-current", "--execute", *group).stderr == b""
 
 
+@pytest.mark.parametrize(("minute", "retention", "status"), [(3, 10, 3), (7, 10, 0), (3, -1, 0)])
+def test_a_time_before_the_retention(minute, retention, status, brokers, group, admin):
+    brokers.tell("trim t 0 6")
+    brokers.tell("set t retention.ms", retention)
+    brokers.tell("set t retention.bytes -1")
+    plan = admin.plan_reset("g", to_time_ms=TIME + minute * MINUTE)
+    assert plan.is_complete == (status == 0)
+    logs.krc("offsets", "reset", "--to-datetime", at_minute(minute), "--execute", *group,
+             status=status)
+    assert committed(admin) == {0: max(minute, 6), 1: minute}
+
+
+def test_a_rewind_leaves_a_short_partition_alone(brokers, group, admin):
+    logs.krc("offsets", "reset", "--rewind-only", "--to-offset", 11, "--execute", *group)
+    assert committed(admin) == {0: 2}
+
+
 def test_a_reset_covers_all_partitions_of_its_topics(brokers, group, admin):
     brokers.tell("create other 1")
     plan = admin.plan_reset("g", to=krc.EARLIEST)

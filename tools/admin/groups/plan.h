@@ -19,6 +19,7 @@ struct krc_planned {
     struct krc_uuid offset_id;
     /* The topic id of the log that the change was planned for; all zero: unknown. */
     struct krc_uuid topic_id;
+    bool lacks_start; /* of a reset to a time: retention has deleted records from that time on */
 };
 
 /* The callbacks that distinguish one kind of plan, such as a reset or a migration.  Each may be

@@ -10,7 +10,9 @@
 #include "admin/options.h"
 #include "admin/groups/mirrored.h"
 #include "admin/groups/service_mark.h"
+#include "admin/settings/deleted_start.h"
 #include "base/clock.h"
+#include "consumer/private.h"
 
 /* ---- Applying a reset ------------------------------------------------------------------------ */
 
@@ -63,6 +65,12 @@ static void report_deleted(const krc_plan *plan, krc_findings *findings)
                 "%s-%d: group %s gets the log start %lld instead of offset %lld, because the "
                 "records between them were deleted; read those from an archive, if there is one",
                 c->topic, (int)c->partition, c->group, (long long)c->new_offset, (long long)wanted);
+        if (plan->list[i].lacks_start)
+            krc_tell(findings, KRC_FOUND_WINDOW_UNPROVEN,
+                     KRC_IN_OFFSETS(c->topic, c->partition, -1, c->new_offset, .group = c->group),
+                     "%s-%d: group %s gets offset %lld, but earlier records were deleted, and some "
+                     "may be from after that time; read those from an archive, if there is one",
+                     c->topic, (int)c->partition, c->group, (long long)c->new_offset);
     }
 }
 
@@ -165,11 +173,11 @@ static int find_wanted(const struct resetting *r, struct krc_change *c,
 }
 
 /* The log's end is no substitute: the offset is probably one of another log, and all unread records
- * would be skipped.  Only a shift forward asks to skip at least those. */
+ * would be skipped.  Only a shift forward asks to skip at least those, and a mere rewind skips none. */
 static int check_end(const struct resetting *r, const struct krc_change *c, int64_t end)
 {
-    bool is_shift_to_end = r->target == KRC_TO_SHIFTED && c->old_offset <= end;
-    if (c->wanted_offset <= end || is_shift_to_end)
+    bool may_stop_at_end = (r->target == KRC_TO_SHIFTED || r->only_rewinds) && c->old_offset <= end;
+    if (c->wanted_offset <= end || may_stop_at_end)
         return KRC_OK;
     return krc_fail(
         r->error, KRC_E_OUT_OF_RANGE,
@@ -229,6 +237,33 @@ static int check_other_histories(const struct resetting *r, const krc *logs,
     return krc_need_one_answer(logs, &log[kind], r->error);
 }
 
+static void ignore_note(void *arg, const struct krc_event *note)
+{
+    (void)arg, (void)note;
+}
+
+/* Only a cluster knows the retention of its topics. */
+static int find_deleted_starts(const struct resetting *r, krc *logs, krc_plan *plan)
+{
+    struct krc_window_start *starts = calloc(plan->count + 1, sizeof *starts);
+    size_t count = 0;
+    if (starts == NULL)
+        return krc_fail_nomem(r->error, plan->count * sizeof *starts);
+    for (struct krc_planned *p = plan->list; p < plan->list + plan->count; p++) {
+        const struct krc_change *c = &p->change;
+        struct krc_topic *topic =
+            krc_topic_with_partition(&logs->client->cluster.metadata, c->topic, c->partition);
+        if (topic != NULL && c->status != KRC_CHANGE_BEHIND)
+            starts[count++] =
+                (struct krc_window_start){topic, c->partition, r->value, c->new_offset, .owner = p};
+    }
+    int found = krc_check_deleted_starts(logs->client, starts, count, ignore_note, NULL, r->error);
+    for (int i = 0; i < found; i++)
+        ((struct krc_planned *)starts[i].owner)->lacks_start = starts[i].retention.is_known;
+    free(starts);
+    return found < 0 ? found : KRC_OK;
+}
+
 /* The plan has its partitions and their old offsets. */
 static int plan_offsets(const struct resetting *r, krc *logs, krc_plan *plan)
 {
@@ -241,7 +276,8 @@ static int plan_offsets(const struct resetting *r, krc *logs, krc_plan *plan)
     for (size_t i = 0; rc >= 0 && answers != NULL && i < plan->count; i++)
         rc = check_other_histories(r, logs, &plan->list[i].change, &answers[i * queries_each(r)]);
     free(answers);
-    return rc;
+    bool has_cluster_time = r->target == KRC_TO_TIME && logs != NULL && logs->client != NULL;
+    return rc >= 0 && has_cluster_time ? find_deleted_starts(r, logs, plan) : rc;
 }
 
 static int check_reset(const struct resetting *r, const char *group)

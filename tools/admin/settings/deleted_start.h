@@ -1,6 +1,6 @@
 /* Reports if retention may have deleted records of a window that starts at a time. */
-#ifndef KRC_WINDOW_DELETED_START_H
-#define KRC_WINDOW_DELETED_START_H
+#ifndef KRC_ADMIN_SETTINGS_DELETED_START_H
+#define KRC_ADMIN_SETTINGS_DELETED_START_H
 
 #include "admin/settings/retention.h"
 #include "consumer/driver/client.h"

@@ -3,7 +3,7 @@
  * sound: the log starts at 0, retention cannot have reached the window, an older record is still there, or
  * the log is far from its limit of size.
  */
-#include "window/deleted_start.h"
+#include "admin/settings/deleted_start.h"
 
 #include <stdio.h>
 #include <stdlib.h>
