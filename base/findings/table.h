@@ -53,11 +53,9 @@
     \
     X(ARCHIVE_UNPROVEN, "archive-unproven", UNPROVEN, \
       "The archive's list of files is stored elsewhere, or does not include all files of the " \
-      "archive. So krc cannot tell whether files are missing. Or a replay of a compacted topic " \
-      "has paused for so long that it may have missed tombstones.", \
+      "archive. So krc cannot tell whether files are missing.", \
       "If the replay had --store, name that file with -X archive.store.file=FILE. Keep different " \
-      "archives in different directories. Replay a compacted topic more often than its " \
-      "delete.retention.ms.") \
+      "archives in different directories.") \
     X(NO_POINT, "no-point", UNPROVEN, \
       "A backup has saved its records, but could not create a restore point that is proven to " \
       "be consistent.", \

@@ -3,7 +3,6 @@
 import json
 import os
 import shutil
-import time
 from pathlib import Path
 
 import pytest
@@ -141,21 +140,3 @@ def test_preallocated_space_is_no_loss(tmp_path: Path) -> None:
     os.truncate(segment, segment.stat().st_size + 4096)
     assert not findings("read", "-d", tmp_path, "-t", "txns", status=0)
     krc("verify", "-d", tmp_path, status=0)
-
-
-@pytest.mark.parametrize(
-    ("kept_ms", "is_compacted", "wanted"),
-    [(100, True, {"archive-unproven"}), (100, False, set()), (86_400_000, True, set())],
-)
-def test_a_replay_may_have_missed_a_tombstone(
-    s: Scene, kept_ms: int, *, is_compacted: bool, wanted: set[str]
-) -> None:
-    words = "replay", "-b", s.source.address, "-t", "b", "--to", s.archive
-    s.cluster.configure("b", "delete.retention.ms", kept_ms)
-    for run in range(2):
-        for _ in range(3):
-            s.cluster.produce(("b", 0), time=int(time.time() * 1000) - 3_600_000)
-        if is_compacted:
-            s.cluster.compact(("b", 0))
-        assert findings(*words, status=0) == (wanted if run > 0 else set())
-    assert not findings(*words, status=0)

@@ -74,8 +74,6 @@ struct krc_partition_writer {
     /* Whether this history has a record without a key, and how many bytes were searched for one. */
     bool has_keyless;
     size_t key_search_bytes;
-    /* The age of the output's newest record when this run began; 0: no tombstone is in doubt. */
-    int64_t unseen_ms;
     struct krc_joined joined;
     struct krc_health *health; /* NULL: the replay does not follow */
     struct krc_patient_ops patient;

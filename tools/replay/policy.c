@@ -1,53 +1,15 @@
 /*
- * Keeps a topic's stored cleanup.policy in step with the broker, and warns if compaction may have
- * removed tombstones that the replay has not seen.
+ * Keeps a topic's stored cleanup.policy in step with the broker.
  *
  * The broker's answer is about the topic that has the name now, which may not be the history's.
  */
 #include "replay/policy.h"
 
-#include "base/clock.h"
-#include "base/kind.h"
 #include "consumer/driver/client.h"
-#include "store_tables/sinks.h"
-
-/* A replay stores no time of its own, but it last saw the log no earlier than its newest record was
- * written.  A backup has its restore points for this check. */
-static int load_unseen_time(struct krc_partition_writer *w, krc_error *error)
-{
-    struct krc_stored_sink sink;
-    if (w->run->config->supervisor != NULL || w->history.base.delivered == 0)
-        return KRC_OK;
-    int rc =
-        krc_store_load_sink(w->run->output.db, w->place.topic, w->place.partition, &sink, error);
-    if (rc == 1 && sink.max_timestamp_ms > 0)
-        w->unseen_ms = krc_now_ms() - sink.max_timestamp_ms;
-    return rc;
-}
-
-/* Compaction keeps a tombstone for delete.retention.ms, and then leaves a gap like any other. */
-static void doubt_tombstones(struct krc_partition_writer *w)
-{
-    const struct krc_topic *topic = w->policy.topic;
-    if (w->unseen_ms <= 0 || w->tracker.offsets.account.absent == 0 ||
-        topic->cleanup != KRC_CLEANUP_COMPACT || topic->tombstone_minutes == UINT16_MAX ||
-        w->unseen_ms / 60000 < topic->tombstone_minutes)
-        return;
-    w->unseen_ms = 0;
-    struct krc_event note = krc_note_event(
-        KRC_KIND_UNPROVEN, w->place.topic,
-        "the partition was compacted, and the output's last record is older than its "
-        "delete.retention.ms: tombstones may be missing, so the output may show deleted keys; to "
-        "get the current keys, replay into a new output");
-    note.partition = w->place.partition;
-    krc_run_report(w->run, &note);
-}
 
 int krc_writer_load_policy(struct krc_partition_writer *w, krc_error *error)
 {
     const struct krc_policy_key key = {w->place.topic, w->place.partition, w->history.number};
-    if (w->policy.topic != NULL)
-        KRC_TRY(load_unseen_time(w, error));
     if (w->run->output.kind.target == NULL)
         return KRC_OK;
     int policy = krc_store_load_policy(w->run->output.db, &key, error);
@@ -105,7 +67,6 @@ void krc_writer_policy_committed(struct krc_partition_writer *w, enum krc_stored
 {
     if (policy != KRC_POLICY_UNKNOWN)
         w->stored_policy = policy;
-    doubt_tombstones(w);
 }
 
 /* Only the log's end confirms a stored position.  A group decides only commits that move one. */
@@ -118,7 +79,6 @@ bool krc_writer_policy_has_changed(const struct krc_partition_writer *w)
 
 void krc_writer_forget_policy(struct krc_partition_writer *w)
 {
-    w->unseen_ms = 0;
     w->has_keyless = false;
     w->key_search_bytes = 0;
     w->stored_policy = KRC_POLICY_UNKNOWN;

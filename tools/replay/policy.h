@@ -18,8 +18,6 @@ void krc_writer_note_keys(struct krc_partition_writer *writer, const struct krc_
 
 /* Returns the policy that the next commit stores; KRC_POLICY_UNKNOWN: nothing. */
 enum krc_stored_policy krc_writer_new_policy(const struct krc_partition_writer *writer);
-
-/* Call it after each commit.  It warns once if the run may have missed tombstones. */
 void krc_writer_policy_committed(struct krc_partition_writer *writer,
                                  enum krc_stored_policy policy);
 

@@ -178,8 +178,7 @@ const struct krc_query_kind krc_epoch_end_kind = {
 
 static const void *put_cleanups(const struct krc_query_batch *batch)
 {
-    static struct krc_bytes keys[] = {{(const uint8_t *)"cleanup.policy", 14},
-                                      {(const uint8_t *)"delete.retention.ms", 19}};
+    static struct krc_bytes key = {(const uint8_t *)"cleanup.policy", 14};
     struct krc_arena *arena = &batch->queries->link->arena;
     struct krc_describe_configs_request *request = krc_arena_take(arena, sizeof *request);
     struct krc_describe_configs_resource *list = krc_arena_take(arena, batch->count * sizeof *list);
@@ -190,7 +189,7 @@ static const void *put_cleanups(const struct krc_query_batch *batch)
     for (const struct krc_partition_query *q = batch->list; q != NULL; last = q->topic, q = q->next)
         if (q->topic != last)
             list[request->resource_count++] = (struct krc_describe_configs_resource){
-                .type = KRC_RESOURCE_TOPIC, .name = name_of(q), .keys = keys, .key_count = 2};
+                .type = KRC_RESOURCE_TOPIC, .name = name_of(q), .keys = &key, .key_count = 1};
     return request;
 }
 
@@ -208,21 +207,6 @@ static enum krc_cleanup cleanup_of(const struct krc_config_result *result)
                        : KRC_CLEANUP_DELETE;
     }
     return KRC_CLEANUP_REFUSED;
-}
-
-static uint16_t tombstone_minutes_of(const struct krc_config_result *result)
-{
-    for (int32_t i = 0; i < result->entry_count; i++) {
-        const struct krc_config_entry *e = &result->entries[i];
-        char digits[24] = "";
-        if (!krc_bytes_are(e->name, "delete.retention.ms") || e->value.len == 0 ||
-            e->value.len >= sizeof digits)
-            continue;
-        memcpy(digits, e->value.data, e->value.len);
-        unsigned long long minutes = strtoull(digits, NULL, 10) / 60000;
-        return minutes < UINT16_MAX ? (uint16_t)minutes : UINT16_MAX;
-    }
-    return UINT16_MAX;
 }
 
 /* Finishes the queries that have waited for this response, so that they are not denied, too. */
@@ -248,7 +232,6 @@ static void take_cleanups(struct krc_query_batch *batch, const struct krc_respon
             continue;
         if (is_final) {
             topic->cleanup = cleanup_of(&r->results[i]);
-            topic->tombstone_minutes = tombstone_minutes_of(&r->results[i]);
             topic->cleanup_ms = batch->queries->link->now_ms;
         }
         if (is_final && topic->cleanup == KRC_CLEANUP_REFUSED)

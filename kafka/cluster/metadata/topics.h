@@ -48,9 +48,6 @@ struct krc_topic {
     /* The topic's error code in the newest metadata, or KRC_TOPIC_UNANSWERED before the first
      * response. */
     int16_t error_code;
-    /* delete.retention.ms, rounded down.  It is valid if `cleanup` is KRC_CLEANUP_COMPACT, and
-     * UINT16_MAX if it is unknown or longer. */
-    uint16_t tombstone_minutes;
     uint32_t number;              /* unique among topics */
     uint8_t cleanup;              /* enum krc_cleanup */
     uint8_t recreations;          /* counts how often the topic was recreated, and wraps around */
