@@ -9,6 +9,7 @@
 #include "output/policy.h"
 #include "replay/added.h"
 #include "replay/left_out.h"
+#include "replay/policy.h"
 #include "replay/starts.h"
 
 enum { QUIET_MS = 1000 }; /* following: commit after so long without data */
@@ -283,6 +284,17 @@ static void commit_due(struct krc_replay_job *job, int64_t now_ms)
     }
 }
 
+/* A topic may become compacted while it is followed, also if it gets no records. */
+static void follow_policies(struct krc_replay_job *job, int64_t now_ms)
+{
+    for (size_t i = 0; job->run->options->follow && i < job->count; i++) {
+        struct krc_partition_writer *writer = job->writers[i];
+        krc_writer_refresh_policy(writer, now_ms);
+        if (writer->taken.first_ms == 0 && krc_writer_policy_has_changed(writer))
+            note_uncommitted(writer);
+    }
+}
+
 static void set_caught_up(struct krc_replay_job *job, bool is_caught_up)
 {
     if (is_caught_up && !job->is_caught_up)
@@ -402,6 +414,7 @@ static void read_partitions(struct krc_replay_job *job)
                 return;
             krc_job_heal(job, now_ms);
             krc_job_end_done(job);
+            follow_policies(job, now_ms);
             commit_due(job, now_ms);
             end_run(job->run, krc_job_finish_idle_files(job, now_ms, &error), &error);
             begin_new_partitions(job);

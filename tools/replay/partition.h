@@ -71,7 +71,7 @@ struct krc_partition_writer {
     struct krc_partition_query policy;
     /* The cleanup.policy that is stored for the current history. */
     enum krc_stored_policy stored_policy;
-    /* Whether this history has a record without a key, and how many bytes were searched for one. */
+    /* Whether a recent record had no key, and how many bytes were searched for one. */
     bool has_keyless;
     size_t key_search_bytes;
     struct krc_joined joined;

@@ -7,6 +7,8 @@
 
 #include "consumer/driver/client.h"
 
+enum { REFRESH_MS_MIN = 1000 };
+
 int krc_writer_load_policy(struct krc_partition_writer *w, krc_error *error)
 {
     const struct krc_policy_key key = {w->place.topic, w->place.partition, w->history.number};
@@ -29,13 +31,18 @@ static enum krc_stored_policy policy_in_cluster(const struct krc_partition_write
                                                   : KRC_POLICY_UNKNOWN;
 }
 
+static bool may_be_compacted_unnoticed(const struct krc_partition_writer *w)
+{
+    return w->stored_policy < KRC_POLICY_COMPACT && policy_in_cluster(w) == KRC_POLICY_UNKNOWN;
+}
+
 /* Segments are written without decompressing them, so the search is limited. */
 void krc_writer_note_keys(struct krc_partition_writer *w, const struct krc_item *item)
 {
     enum { KEY_SEARCH_BYTES_MAX = 256 * 1024 };
-    if (item->type != KRC_ITEM_RECORDS || w->stored_policy != KRC_POLICY_UNKNOWN ||
-        w->has_keyless || w->key_search_bytes >= KEY_SEARCH_BYTES_MAX ||
-        w->run->output.kind.target == NULL || policy_in_cluster(w) != KRC_POLICY_UNKNOWN)
+    if (item->type != KRC_ITEM_RECORDS || w->has_keyless ||
+        w->key_search_bytes >= KEY_SEARCH_BYTES_MAX || w->run->output.kind.target == NULL ||
+        !may_be_compacted_unnoticed(w))
         return;
     struct krc_buffer scratch = {0};
     struct krc_records records;
@@ -49,15 +56,25 @@ void krc_writer_note_keys(struct krc_partition_writer *w, const struct krc_item 
     krc_buffer_free(&scratch);
 }
 
+/* What the records say if no broker tells. */
+static enum krc_stored_policy policy_of_records(const struct krc_partition_writer *w)
+{
+    bool awaits_answer = w->policy.topic != NULL && w->policy.topic->cleanup == KRC_CLEANUP_UNKNOWN;
+    if (w->has_keyless)
+        return KRC_POLICY_DELETE;
+    return w->stored_policy == KRC_POLICY_DELETE && w->key_search_bytes > 0 && !awaits_answer
+               ? KRC_POLICY_UNCONFIRMED
+               : KRC_POLICY_UNKNOWN;
+}
+
 /* A backup saves the topic's settings, so it stores "delete" only in place of "compact". */
 enum krc_stored_policy krc_writer_new_policy(const struct krc_partition_writer *w)
 {
     bool is_first = w->stored_policy == KRC_POLICY_UNKNOWN;
     if (w->run->output.kind.target == NULL)
         return KRC_POLICY_UNKNOWN;
-    enum krc_stored_policy policy = policy_in_cluster(w);
-    if (policy == KRC_POLICY_UNKNOWN && is_first && w->has_keyless)
-        policy = KRC_POLICY_DELETE;
+    enum krc_stored_policy policy =
+        may_be_compacted_unnoticed(w) ? policy_of_records(w) : policy_in_cluster(w);
     if (policy == KRC_POLICY_DELETE && is_first && w->run->config->supervisor != NULL)
         return KRC_POLICY_UNKNOWN;
     return policy != w->stored_policy ? policy : KRC_POLICY_UNKNOWN;
@@ -77,10 +94,32 @@ bool krc_writer_policy_has_changed(const struct krc_partition_writer *w)
            krc_writer_new_policy(w) != KRC_POLICY_UNKNOWN;
 }
 
-void krc_writer_forget_policy(struct krc_partition_writer *w)
+static void forget_keys(struct krc_partition_writer *w)
 {
     w->has_keyless = false;
     w->key_search_bytes = 0;
+}
+
+/* Brokers log each denied request, so a refusal is kept longer. */
+void krc_writer_refresh_policy(struct krc_partition_writer *w, int64_t now_ms)
+{
+    const struct krc_topic *topic = w->policy.topic;
+    if (topic == NULL || w->run->output.kind.target == NULL || w->policy.state == KRC_QUERY_OPEN ||
+        w->policy.state == KRC_QUERY_SENT)
+        return;
+    int64_t age_ms = now_ms - krc_greatest(w->policy.asked_ms, topic->cleanup_ms);
+    if (age_ms < krc_greatest(w->run->config->metadata_max_age_ms, REFRESH_MS_MIN) ||
+        (topic->cleanup == KRC_CLEANUP_REFUSED && age_ms < KRC_REFUSAL_KEPT_MS))
+        return;
+    if (krc_writer_new_policy(w) == KRC_POLICY_UNKNOWN) /* else a commit still needs that proof */
+        forget_keys(w);
+    krc_query_drop(&w->policy);
+    krc_query_ask(&w->client->cluster.queries, &w->policy);
+}
+
+void krc_writer_forget_policy(struct krc_partition_writer *w)
+{
+    forget_keys(w);
     w->stored_policy = KRC_POLICY_UNKNOWN;
     if (w->policy.topic == NULL || w->run->output.kind.target == NULL)
         return;

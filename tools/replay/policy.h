@@ -16,6 +16,9 @@ int krc_writer_load_policy(struct krc_partition_writer *writer, krc_error *error
 /* Call it for each item that is written.  A record without a key proves the policy "delete". */
 void krc_writer_note_keys(struct krc_partition_writer *writer, const struct krc_item *item);
 
+/* Makes a follower ask the broker again, every metadata.max.age.ms. */
+void krc_writer_refresh_policy(struct krc_partition_writer *writer, int64_t now_ms);
+
 /* Returns the policy that the next commit stores; KRC_POLICY_UNKNOWN: nothing. */
 enum krc_stored_policy krc_writer_new_policy(const struct krc_partition_writer *writer);
 void krc_writer_policy_committed(struct krc_partition_writer *writer,

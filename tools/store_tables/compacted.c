@@ -8,6 +8,9 @@
 
 enum { COMPACTED_SQL_SIZE = 2048 };
 
+/* The column policies.compacted.  Earlier releases take any value but 0 for a compacted topic. */
+enum { COLUMN_DELETE, COLUMN_COMPACT, COLUMN_UNCONFIRMED };
+
 #define OF_POLICY_PARTITION " WHERE topic = %Q AND partition = %d"
 
 int krc_store_create_compacted(struct krc_store *store, krc_error *error)
@@ -37,7 +40,6 @@ static int put_compacted(struct krc_store *store, const struct krc_policy_key *k
     return krc_store_execute(store, sql, "note that the topic is compacted", error);
 }
 
-/* Earlier releases take any value but 0 for a compacted topic. */
 int krc_store_put_policy(struct krc_store *store, const struct krc_policy_key *key,
                          enum krc_stored_policy policy, krc_error *error)
 {
@@ -48,8 +50,11 @@ int krc_store_put_policy(struct krc_store *store, const struct krc_policy_key *k
         return KRC_OK;
     KRC_TRY(policy == KRC_POLICY_COMPACT ? put_compacted(store, key, error)
                                          : krc_store_create_compacted(store, error));
+    int column = policy == KRC_POLICY_DELETE    ? COLUMN_DELETE
+                 : policy == KRC_POLICY_COMPACT ? COLUMN_COMPACT
+                                                : COLUMN_UNCONFIRMED;
     sqlite3_snprintf(sizeof sql, sql, "REPLACE INTO policies VALUES (%Q, %d, %d, %d)", key->topic,
-                     (int)key->partition, (int)key->history, policy == KRC_POLICY_COMPACT);
+                     (int)key->partition, (int)key->history, column);
     return krc_store_execute(store, sql, "note the topic's policy", error);
 }
 
@@ -62,13 +67,16 @@ int krc_store_load_policy(struct krc_store *store, const struct krc_policy_key *
         store, "SELECT count(*) FROM sqlite_schema WHERE name IN ('compacted', 'policies')",
         &tables, error));
     sqlite3_snprintf(sizeof sql, sql,
-                     "SELECT 1 + (compacted <> 0) FROM policies" OF_POLICY_PARTITION
-                     " AND history = %d",
+                     "SELECT 1 + compacted FROM policies" OF_POLICY_PARTITION " AND history = %d",
                      key->topic, (int)key->partition, (int)key->history);
     if (tables > 1)
         KRC_TRY(krc_store_query_number(store, sql, &found, error));
-    if (found > 0 || tables == 0)
-        return (int)found;
+    if (found > 0)
+        return found - 1 == COLUMN_DELETE        ? KRC_POLICY_DELETE
+               : found - 1 == COLUMN_UNCONFIRMED ? KRC_POLICY_UNCONFIRMED
+                                                 : KRC_POLICY_COMPACT;
+    if (tables == 0)
+        return KRC_POLICY_UNKNOWN;
     sqlite3_snprintf(sizeof sql, sql, "SELECT count(*) FROM compacted WHERE topic = %Q",
                      key->topic);
     KRC_TRY(krc_store_query_number(store, sql, &found, error));

@@ -9,6 +9,8 @@
 
 enum krc_stored_policy {
     KRC_POLICY_UNKNOWN,
+    /* It was "delete", but a later run wrote records for which nothing confirmed that. */
+    KRC_POLICY_UNCONFIRMED,
     KRC_POLICY_DELETE,
     KRC_POLICY_COMPACT,
     /* No cleanup policy is stored for this history, but a topic of this name was once compacted. */
@@ -22,7 +24,7 @@ struct krc_policy_key {
 
 int krc_store_create_compacted(struct krc_store *store, krc_error *error) KRC_MUST_USE;
 
-/* Stores `policy`, which is DELETE or COMPACT.  Call it inside a transaction. */
+/* Stores `policy`, which is UNCONFIRMED, DELETE or COMPACT.  Call it inside a transaction. */
 int krc_store_put_policy(struct krc_store *store, const struct krc_policy_key *key,
                          enum krc_stored_policy policy, krc_error *error) KRC_MUST_USE;
 

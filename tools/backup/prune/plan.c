@@ -180,8 +180,8 @@ static int is_old_enough(const struct prune_planner *p, const struct krc_manifes
         return PRUNE_FINDING(
             p, POLICY_UNKNOWN, KRC_IN_TOPIC(h->topic),
             "topic %s is spared from pruning: the archive does not know whether it "
-            "is compacted, so an old file may have a key's only value; name its "
-            "cluster (-b), or add %s if it is not compacted",
+            "is compacted, so an old file may have a key's only value; add %s if it is "
+            "not compacted, or name its cluster (-b), unless the topic was deleted or recreated",
             h->topic, krc_option_label(p->request->options, KRC_OPTION_NOT_COMPACTED));
     int is_spared = spare_for_point(p, h, file);
     KRC_TRY(is_spared);
@@ -344,21 +344,25 @@ static bool shows_compaction(const struct named_histories *all,
     return h->policy == KRC_POLICY_ONCE_COMPACT;
 }
 
-/* A policy belongs to the whole topic, but an idle partition may have stored none. */
+/* A policy belongs to the whole topic, but an idle partition may have stored none, or an outdated
+ * one.  So the safest one counts. */
 static enum krc_stored_policy stored_policy_of(const struct named_histories *all,
                                                const struct krc_manifest_history *h)
 {
     enum krc_stored_policy policy = h->policy;
-    if (policy != KRC_POLICY_UNKNOWN)
+    if (policy != KRC_POLICY_UNKNOWN && policy != KRC_POLICY_DELETE)
         return policy;
     for (const struct krc_manifest_history *other = all->first; other < all->end; other++) {
         enum krc_identity identity = krc_identity_by_ids(&other->topic_id, &h->topic_id);
         bool is_same_topic = identity == KRC_LOG_SAME ||
                              (identity == KRC_LOG_UNKNOWN && other->is_newest && h->is_newest);
-        if (is_same_topic && other->policy == KRC_POLICY_COMPACT)
+        if (!is_same_topic || (h->policy == KRC_POLICY_DELETE && !other->is_newest))
+            continue;
+        if (other->policy == KRC_POLICY_COMPACT)
             return KRC_POLICY_COMPACT;
-        if (is_same_topic && other->policy == KRC_POLICY_DELETE)
-            policy = KRC_POLICY_DELETE;
+        if (other->policy == KRC_POLICY_UNCONFIRMED ||
+            (other->policy == KRC_POLICY_DELETE && policy == KRC_POLICY_UNKNOWN))
+            policy = other->policy;
     }
     return policy;
 }
