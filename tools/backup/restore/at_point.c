@@ -578,12 +578,14 @@ int krc_input_check_point(struct krc_restore_input *b, krc_error *error)
             continue;
         if (log->leader_epoch >= 0 && part->last_epoch > log->leader_epoch)
             return refuse_other_history(b, part, log->history, error);
+        /* The newest point loses records only on request, through a prune with ignore-points. */
+        enum krc_found of_expiry = has_chosen_time(b) ? KRC_FOUND_OFFSETS_LOST : KRC_FOUND_WARNING;
         if (log->start >= 0 && log->start < part->expired_until &&
             part->expired_until <= log->until)
-            KRC_TRY(POINT_FINDING(WARNING, KRC_IN_TOPIC(part->topic),
-                                  "topic %s is restored without its oldest records: it had them at "
-                                  "point %lld, but they have expired in the backup",
-                                  part->topic, (long long)b->point.id));
+            KRC_TRY(krc_report(b->findings, of_expiry, KRC_IN_TOPIC(part->topic), error,
+                               "topic %s is restored without its oldest records: it had them at "
+                               "point %lld, but they have expired in the backup",
+                               part->topic, (long long)b->point.id));
     }
     KRC_TRY(krc_report_flaws(b->findings, &b->point, &evidence, error));
     return name_earlier_good_point(b, error);

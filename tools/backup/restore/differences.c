@@ -170,23 +170,42 @@ static int check_in_sync_replicas(krc_restore *r, const struct krc_restore_topic
                       t->to_name, needs);
 }
 
-/* NULL: unknown.  Without saved settings, the replay's note or a record without a key may tell. */
-static const char *original_policy(const struct krc_restore_topic *t)
+static const struct krc_manifest_history *history_of(const struct krc_input_part *part)
 {
-    const struct krc_topic_setting *saved = krc_settings_find(&t->saved.settings, "cleanup.policy");
-    if (saved != NULL)
-        return saved->value;
+    return part->place != NULL && part->place->provider != NULL ? krc_archived(part->place)->history
+                                                                : NULL;
+}
+
+/* Without saved settings, the replay's note, a record without a key or a cleaned log may tell. */
+static enum krc_stored_policy traced_policy(const struct krc_restore_topic *t)
+{
+    enum krc_stored_policy policy = KRC_POLICY_UNKNOWN;
     for (const struct krc_restore_partition *p = t->partitions; p < t->partitions + t->count; p++) {
-        const struct krc_log_place *place = p->part->place;
-        enum krc_stored_policy stored = place != NULL && place->provider != NULL
-                                            ? krc_archived(place)->history->policy
-                                            : KRC_POLICY_UNKNOWN;
-        if (stored == KRC_POLICY_COMPACT) /* perhaps with "delete" */
-            return NULL;
-        if (stored == KRC_POLICY_DELETE || p->part->keys == KRC_KEYS_LACKING)
-            return "delete";
+        const struct krc_manifest_history *h = history_of(p->part);
+        if (h != NULL && h->policy == KRC_POLICY_COMPACT)
+            return KRC_POLICY_COMPACT;
+        if ((h != NULL && h->policy == KRC_POLICY_DELETE) || p->part->keys == KRC_KEYS_LACKING)
+            return KRC_POLICY_DELETE;
+        if (h != NULL ? h->policy == KRC_POLICY_ONCE_COMPACT || h->account.absent > 0
+                      : p->part->place != NULL && p->part->place->cleaned_to > 0)
+            policy = KRC_POLICY_COMPACT;
     }
-    return NULL;
+    return policy;
+}
+
+/* Once records are restored, nothing that the user could do would settle the doubt. */
+static int doubt_compaction(krc_restore *r, const struct krc_restore_topic *t)
+{
+    if (t->converges || !krc_settings_compact(&t->settings))
+        return KRC_OK;
+    bool refuses = !r->forces && !krc_restore_has_found_records(t) && krc_restore_lacks_records(t);
+    return krc_report(&r->findings, refuses ? KRC_FOUND_TARGET_REFUSES : KRC_FOUND_TARGET_DIFFERS,
+                      KRC_IN_TOPIC(t->name), r->error,
+                      "topic %s will keep only the last record of each key, and krc cannot tell "
+                      "whether the original was compacted, too; if it was not, set the "
+                      "cleanup.policy to \"delete\"; otherwise add %s, which also rewinds groups "
+                      "that are further on in the target",
+                      t->to_name, r->force_label);
 }
 
 /* NULL: the target's policy removes nothing that the original's kept. */
@@ -205,10 +224,13 @@ static const char *harm_of_policy(const struct krc_topic_settings *target, const
 /* A restore that has begun is finished, because a refusal would not protect its records. */
 int krc_restore_compare_policy(krc_restore *r, const struct krc_restore_topic *t)
 {
-    const char *original = original_policy(t);
-    const char *harm = original != NULL
-                           ? harm_of_policy(t->converges ? &t->wanted : &t->settings, original)
-                           : NULL;
+    const struct krc_topic_setting *saved = krc_settings_find(&t->saved.settings, "cleanup.policy");
+    if (saved == NULL && traced_policy(t) == KRC_POLICY_COMPACT) /* perhaps with "delete" */
+        return KRC_OK;
+    if (saved == NULL && traced_policy(t) == KRC_POLICY_UNKNOWN)
+        return doubt_compaction(r, t);
+    const char *original = saved != NULL ? saved->value : "delete";
+    const char *harm = harm_of_policy(t->converges ? &t->wanted : &t->settings, original);
     if (harm == NULL)
         return KRC_OK;
     enum krc_found kind = KRC_FOUND_TARGET_DIFFERS;
