@@ -6,6 +6,8 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <limits.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -28,10 +30,18 @@ static bool is_empty_directory(const char *path)
     return entry == NULL;
 }
 
+/* One directory on the way that others cannot enter keeps them out. */
 static bool is_open_to_all(const char *path)
 {
-    struct stat status;
-    return stat(path, &status) == 0 && (status.st_mode & S_IXOTH) != 0;
+    char way[PATH_MAX];
+    if (realpath(path, way) == NULL)
+        return false;
+    for (char *slash; (slash = strrchr(way, '/')) != NULL; *slash = '\0') {
+        struct stat status;
+        if (stat(way, &status) != 0 || (status.st_mode & S_IXOTH) == 0)
+            return false;
+    }
+    return true;
 }
 
 int krc_make_private_directory(const char *path, krc_error *error)
@@ -45,7 +55,10 @@ int krc_make_private_directory(const char *path, krc_error *error)
     if (!is_empty_directory(path) || chmod(path, S_IRWXU) == 0 || !is_open)
         return KRC_OK;
     return krc_fail_errno(
-        error, "cannot keep other users out of %s (back up into a new directory inside it)", path);
+        error,
+        "cannot keep other users out of %s (back up into a new directory inside it, or ask "
+        "its owner to run chmod o-rwx on it)",
+        path);
 }
 
 int krc_check_private_directory(const char *path, struct krc_findings *findings, krc_error *error)
