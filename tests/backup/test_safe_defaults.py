@@ -2,11 +2,14 @@
 
 import stat
 import subprocess
+import tempfile
 from pathlib import Path
 
 import logs
 import pytest
-from scene import Scene, krc
+from model import NOW_MS
+from processes import wait_until
+from scene import Scene, krc, start
 
 A0, A1, B0 = ("a", 0), ("a", 1), ("b", 0)
 
@@ -60,6 +63,40 @@ def test_a_replay_stores_the_policy(s: Scene, flags: list[str], *, has_journals:
     assert count_records(s.archive, "b") == 4
 
 
+def test_a_follower_notices_that_a_topic_becomes_compacted(s: Scene) -> None:
+    def plan() -> subprocess.CompletedProcess[str]:
+        return krc("prune", s.archive, "--before", "@now", "-J", status=None)
+
+    s.cluster.configure("a", "cleanup.policy", "delete")
+    how = "-ta", "--rotate", 1, "--follow", "-Xmetadata.max.age.ms=500", "-Xcommit.max.delay.ms=100"
+    s.produce_everywhere()
+    follower = start("replay", "-b", s.source.address, "--to", s.archive, *how)
+    s.callback(lambda: (follower.kill(), follower.communicate()))
+    wait_until("files that would expire", lambda: plan().stdout)
+    s.cluster.configure("a", "cleanup.policy", "compact")
+    wait_until("the new policy", lambda: "it is compacted" in plan().stderr)
+
+
+@pytest.mark.parametrize("has_journals", [False, True])
+def test_an_unconfirmed_policy_is_not_trusted(s: Scene, *, has_journals: bool) -> None:
+    if has_journals:
+        (s.archive / "_krc/commits").mkdir(parents=True)
+    s.cluster.configure("a", "cleanup.policy", "delete")
+    replay(s, "--rotate", 1)
+    s.source.tell("deny DescribeConfigs a")
+    replay(s, "--rotate", 1)  # it writes nothing, so the policy still holds for all records
+    assert not prune(s.archive, "-ta")
+    s.cluster.produce(A0, "mn")
+    s.cluster.produce(A0, "o")
+    replay(s, "--rotate", 1)
+    records = count_records(s.archive, "a")
+    assert "--not-compacted" in prune(s.archive, "-ta", status=3)
+    assert count_records(s.archive, "a") == records
+    s.source.tell("grant")
+    replay(s, "--rotate", 1)
+    assert not prune(s.archive, "-ta")
+
+
 # ---- Restores
 
 
@@ -74,6 +111,35 @@ def test_a_compacted_target_is_refused(s: Scene, *, has_settings: bool) -> None:
     krc(*s.restore_words("-t", "a:0", "--force"), status=0)
     krc(*s.restore_words(), status=3)  # it has begun, so it is finished
     assert s.target.dump()["a"][1] == s.source.dump()["a"][1]
+
+
+def test_a_compacted_target_is_refused_if_the_policy_is_unknown(s: Scene) -> None:
+    s.source.tell("deny DescribeConfigs a")
+    replay(s, "--format", "segment")
+    for topic, partitions in ("a", 2), ("b", 1):
+        s.target.tell("create", topic, partitions)
+        s.target.tell("set", topic, "cleanup.policy compact")
+    assert "add --force" in krc(*s.restore_words("-ta"), status=1).stderr
+    assert s.target.dump()["a"][1] == [([], None)] * 2
+    assert "last record of each" not in krc(*s.restore_words("-tb"), status=0).stderr
+    krc(*s.restore_words("-t", "a:0", "--force"), status=0)
+    krc(*s.restore_words(), status=0)  # it has begun, so it is finished
+    assert s.target.dump()["a"][1] == s.source.dump()["a"][1]
+
+
+def test_a_chosen_point_that_was_pruned_is_incomplete(s: Scene) -> None:
+    s.cluster.create("c")
+    s.cluster.produce(("c", 0), "kl", time=NOW_MS - 7_200_000)
+    s.back_up()
+    s.cluster.produce(("c", 0))
+    s.back_up()
+    older = s.points()[-1]["id"]
+    s.cluster.trim(("c", 0), 2)
+    s.cluster.produce(("c", 0))
+    s.back_up()
+    krc("prune", s.archive, "-tc", "--before", "@-1h", "--execute", status=0)
+    assert "without its oldest records" in s.restore("--point", older, status=3).stderr
+    s.restore("--point", s.points()[-1]["id"], status=0)
 
 
 def test_a_target_that_expires_the_keys_of_a_compacted_topic_is_refused(s: Scene) -> None:
@@ -171,9 +237,12 @@ def test_a_directory_with_other_files_keeps_its_mode(s: Scene) -> None:
 
 
 def test_status_names_the_chmod(s: Scene) -> None:
-    s.archive = s.folder / "the team's $backup"
+    parent = Path(s.enter_context(tempfile.TemporaryDirectory(dir="/tmp")))  # pytest's is private
+    s.archive = parent / "the team's $backup"
     s.back_up()
     s.archive.chmod(0o755)
+    assert not krc("status", s.archive, "-q", status=0).stderr  # the parent keeps others out
+    parent.chmod(0o755)
     assert not s.back_up("-q").stderr
     advice = krc("status", s.archive, "-q", status=0).stderr.partition("run: ")[2]
     subprocess.run(["sh", "-c", advice], check=True)
