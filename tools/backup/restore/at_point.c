@@ -579,7 +579,8 @@ int krc_input_check_point(struct krc_restore_input *b, krc_error *error)
         if (log->leader_epoch >= 0 && part->last_epoch > log->leader_epoch)
             return refuse_other_history(b, part, log->history, error);
         /* The newest point loses records only on request, through a prune with ignore-points. */
-        enum krc_found of_expiry = has_chosen_time(b) ? KRC_FOUND_OFFSETS_LOST : KRC_FOUND_WARNING;
+        enum krc_found of_expiry =
+            b->keeps_to_point && has_chosen_time(b) ? KRC_FOUND_OFFSETS_LOST : KRC_FOUND_WARNING;
         if (log->start >= 0 && log->start < part->expired_until &&
             part->expired_until <= log->until)
             KRC_TRY(krc_report(b->findings, of_expiry, KRC_IN_TOPIC(part->topic), error,
