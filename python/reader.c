@@ -5,8 +5,6 @@
  */
 #include "python/extension.h"
 
-#include <time.h>
-
 struct reader {
     PyObject head;
     /* Memory of the consumer's ctypes objects: */
@@ -19,15 +17,15 @@ struct reader {
     PyObject *collected; /* pointers of batches that Python has freed */
     unsigned forks;
     long ticked;
-    time_t unwanted_at; /* the second in which Python has last declined a caught-up event */
 
     krc_batch *fetched;    /* by the last poll; it keeps its records until the next one */
     struct batch *newest;  /* its copy; NULL: there is none, or it was freed */
     PyObject *returned_by; /* _lists.pyi describes this and the rest */
     bool is_quick, is_waiting, is_stopped, has_events, has_peeked, has_timer, has_cluster;
+    bool wants_caught_up;
 };
 
-static PyObject *backlog_name, *handler_name, *wants_name;
+static PyObject *backlog_name, *handler_name;
 
 static bool is_set(PyObject *member)
 {
@@ -157,26 +155,13 @@ static int enter(struct reader *r)
 
 /* ---- Polling --------------------------------------------------------------------------------- */
 
-/* A live topic catches up after each batch, which is seldom of interest.  Only a new log level changes
- * that, so a refusal holds for a second. */
-static int wants_caught_up(struct reader *r)
-{
-    time_t second = time(NULL);
-    if (second == r->unwanted_at)
-        return 0;
-    int is_wanted = truth_of(PyObject_CallMethodObjArgs(&r->head, wants_name, NULL));
-    r->unwanted_at = is_wanted == 0 ? second : 0;
-    return is_wanted;
-}
-
 /* 1: Python gets an event. */
 static int peek_event(struct reader *r)
 {
     while (lib.event_next(*r->handle, r->event) == 1) {
-        int is_wanted = r->event->type != KRC_EVENT_CAUGHT_UP ? 1 : wants_caught_up(r);
-        r->has_events = r->has_peeked = is_wanted != 0;
-        if (is_wanted != 0)
-            return is_wanted;
+        r->has_events = r->has_peeked = r->event->type != KRC_EVENT_CAUGHT_UP || r->wants_caught_up;
+        if (r->has_events)
+            return 1;
     }
     return 0;
 }
@@ -367,17 +352,17 @@ int add_reader_type(PyObject *module)
     static PyMethodDef methods[] = {
         {"_quick_poll", (PyCFunction)(void (*)(void))quick_poll, METH_FASTCALL, NULL},
         READER_METHODS(METHOD_ROW){0}};
-    static PyMemberDef members[] = {
-        MEMBER(T_OBJECT, returned_by), MEMBER(T_BOOL, is_quick),    MEMBER(T_BOOL, is_waiting),
-        MEMBER(T_BOOL, is_stopped),    MEMBER(T_BOOL, has_events),  MEMBER(T_BOOL, has_peeked),
-        MEMBER(T_BOOL, has_timer),     MEMBER(T_BOOL, has_cluster), {0}};
+    static PyMemberDef members[] = {MEMBER(T_OBJECT, returned_by),   MEMBER(T_BOOL, is_quick),
+                                    MEMBER(T_BOOL, is_waiting),      MEMBER(T_BOOL, is_stopped),
+                                    MEMBER(T_BOOL, has_events),      MEMBER(T_BOOL, has_peeked),
+                                    MEMBER(T_BOOL, has_timer),       MEMBER(T_BOOL, has_cluster),
+                                    MEMBER(T_BOOL, wants_caught_up), {0}};
     PyType_Slot slots[] = {
         SLOT(tp_dealloc, free_reader), SLOT(tp_methods, methods), SLOT(tp_members, members), {0}};
     PyType_Spec spec = {"krc._lists.ReaderBase", sizeof(struct reader), 0, Py_TPFLAGS_BASETYPE,
                         slots};
     if ((backlog_name = PyUnicode_InternFromString("_backlog")) == NULL ||
-        (handler_name = PyUnicode_InternFromString("_handler")) == NULL ||
-        (wants_name = PyUnicode_InternFromString("_wants_caught_up")) == NULL)
+        (handler_name = PyUnicode_InternFromString("_handler")) == NULL)
         return -1;
     PyObject *type = PyType_FromSpec(&spec);
     int rc = PyModule_AddObjectRef(module, "ReaderBase", type);

@@ -9,6 +9,8 @@
 static void log_event(const struct krc_logger *logger, const struct krc_event *event)
 {
     char line[2 * sizeof event->message], partition[16] = "";
+    if (event->type == KRC_EVENT_CAUGHT_UP) /* it follows almost every batch of a live topic */
+        return;
     if (event->partition >= 0)
         snprintf(partition, sizeof partition, "-%d", (int)event->partition);
     snprintf(line, sizeof line, "%s%s%s%s", event->topic, partition,

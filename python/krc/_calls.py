@@ -153,7 +153,8 @@ def logged_event(struct: _native.Event) -> Event:
     event = event_of(struct)
     # Other notes of the level INFO, such as those on values that cannot be decoded, must be seen.
     level = event.level if event.kind == Kind.OPEN_TRANSACTION else logging.WARNING
-    log.log(logging.DEBUG if event.type in ROUTINE else level, "%s", event)
+    if event.type is not EventType.CAUGHT_UP:  # it follows almost every batch of a live topic
+        log.log(logging.DEBUG if event.type in ROUTINE else level, "%s", event)
     return event
 
 

@@ -51,6 +51,7 @@ class ReaderBase:
     _has_peeked: bool  # the first one is in the bound struct already
     _has_timer: bool
     _has_cluster: bool
+    _wants_caught_up: bool  # otherwise quick polls drop that event
     def _bind(self, addresses: tuple[int, ...], lock: object, batch: type[Batch],
               builder: Builder, decoders: tuple[Decoders, Decoders], /) -> None: ...
 

@@ -5,22 +5,21 @@ It does not refer to its consumer, so a consumer that is dropped closes at once.
 """
 
 import ctypes
-import logging
 import select
 
 from . import _native, errors
 from ._arrow import Builder
 from ._backlog import Backlog
 from ._batch import Batch, decoders_of
-from ._calls import log, text
+from ._calls import text
 from ._handle import Handle
 from ._lists import ReaderBase
 from ._native import lib
 
 
 class Reader(ReaderBase):
-    def __init__(self, has_event_handler: bool) -> None:
-        self._has_event_handler = has_event_handler
+    def __init__(self, wants_caught_up: bool) -> None:
+        self._wants_caught_up = wants_caught_up
         self._backlog = Backlog()
         self._failure: errors.Error | None = None  # of a poll, to be raised after its events
         self._handler: object = None  # the thread or task in `on_event`; other polls wait for it
@@ -51,9 +50,6 @@ class Reader(ReaderBase):
     def _keep_failure(self) -> None:
         if not self._config.is_closing:
             self._failure = self._config.failure_of(lib.krc_last_error(self._handle).contents)
-
-    def _wants_caught_up(self) -> bool:
-        return self._has_event_handler or log.isEnabledFor(logging.DEBUG)
 
 
 def wait_until_readable(descriptor: int | None, seconds: float) -> None:

@@ -291,7 +291,8 @@ class Client(Cursor):
     def _take_event(self, event: Event) -> None:
         is_routine = event.type in ROUTINE or event.kind is Kind.COMMIT_HELD
         level = max(event.level, logging.WARNING) if event.type in LOSSES else event.level
-        self.settings.logger.log(logging.DEBUG if is_routine else level, "%s", event)
+        if event.type is not EventType.CAUGHT_UP:
+            self.settings.logger.log(logging.DEBUG if is_routine else level, "%s", event)
         if isinstance(event, Rebalance):
             self.tell(event)
             if event.type is EventType.ASSIGNED:

@@ -154,7 +154,7 @@ START_TEST(errors_have_kinds_and_go_to_the_log)
     krc_config_set_log(config, count_lines, counts);
     read_p0();
     wait_for(KRC_EVENT_CAUGHT_UP);
-    ck_assert_int_eq(counts[KRC_LEVEL_DEBUG], 1);
+    ck_assert_int_eq(counts[KRC_LEVEL_DEBUG], 0); /* a live topic catches up after each batch */
     serve_lock();
     world_fail(KRC_API_FETCH, 0, KRC_KAFKA_TOPIC_AUTHORIZATION_FAILED, 1);
     serve_unlock();

@@ -119,7 +119,8 @@ def test_a_backlog_and_the_end_do_not_wait(site):
 
 
 @pytest.mark.parametrize("is_wanted", [False, True])
-def test_a_consumer_can_do_without_caught_up_events(site, is_wanted):
+def test_a_consumer_can_do_without_caught_up_events(site, caplog, is_wanted):
+    caplog.set_level("DEBUG", "krc")
     events = []
     with krc.Consumer(site.properties, on_event=events.append, caught_up_events=is_wanted) as plain:
         plain.join("t")
@@ -128,6 +129,7 @@ def test_a_consumer_can_do_without_caught_up_events(site, is_wanted):
             plain.poll(0.02)
             site.produce()
     assert {it.type.name for it in events} == {"ASSIGNED", *["CAUGHT_UP"] * is_wanted}
+    assert "the end, at offset" not in caplog.text
 
 
 def test_other_partitions_do_not_hide_one_that_is_stuck(site, serve, monkeypatch, caplog):
