@@ -119,8 +119,6 @@ static int prune(struct prune *p, krc_options **options, krc_pruning **result, k
         KRC_TRY(krc_config_set(p->source.config, "archive.store.file", store, error));
     KRC_TRY(krc_config_set(p->source.config, "offset.store.file", "", error));
     KRC_TRY(krc_config_set(p->source.config, "log.dirs", "", error));
-    if (!p->source.has_servers) /* those of a properties file may be gone */
-        KRC_TRY(krc_config_set(p->source.config, "bootstrap.servers", "", error));
     KRC_TRY(cmd_select_named(options, &p->source.selection, error));
     KRC_TRY(
         cmd_set_options(options,
@@ -152,7 +150,11 @@ static int run(void *arg)
     int rc = prune(arg, &options, &result, &error);
     krc_pruning_free(result);
     krc_options_free(options);
-    return rc < 0 ? cmd_fail(&error) : CMD_DONE;
+    if (rc >= 0)
+        return CMD_DONE;
+    int status = cmd_fail(&error);
+    cmd_explain_optional_cluster(&((struct prune *)arg)->source, &error);
+    return status;
 }
 
 /* ---- Flags ----------------------------------------------------------------------------------- */
@@ -207,7 +209,7 @@ static int start(const struct cmd_command *self, int argc, char **argv)
 #define SWITCH(field) .set = cmd_set_true, .at = offsetof(struct prune, field)
 
 static const struct cmd_flag flags[] = {
-    {0, "before", "@TIME", "expire the finished files whose records are all older than this time",
+    {0, "before", "[@]TIME", "expire the finished files whose records are all older than this time",
      .set = set_before},
     {0, "keep", "DURATION",
      "expire the restore points that are this much older than the newest, and the files that only "
@@ -251,7 +253,8 @@ const struct cmd_command cmd_prune = {
     .text = "Mark old files as expired, and then delete them and the restore points of the same "
             "age. Readers start after the expired records, and do not count them as lost. The "
             "replay may be running. If a prune is interrupted, run it again.\n"
-            "With -b, krc asks the cluster which topics are compacted, and how far the groups have "
+            "If -b or -F names a cluster, krc asks it which topics are compacted, and how far the "
+            "groups have "
             "read.\n",
     .common = "--keep|--before|--execute|-t|-b",
     .examples = "  krc prune backup --keep 30d\n"

@@ -30,8 +30,6 @@ static int configure_repair(struct repair *a, krc_options **options, krc_error *
     const char *store = krc_config_get(a->source.config, "offset.store.file");
     if (store != NULL)
         KRC_TRY(krc_config_set(a->source.config, "archive.store.file", store, error));
-    if (!a->source.has_servers) /* those of a properties file may be gone */
-        KRC_TRY(krc_config_set(a->source.config, "bootstrap.servers", "", error));
     KRC_TRY(cmd_set_options(options, CMD_OPTIONS({"dry-run", CMD_IF(!a->execute), NULL}), error));
     KRC_TRY(cmd_select_named(options, &a->source.selection, error));
     krc_options_set_progress(*options, show_repair_progress, &a->progress);
@@ -65,6 +63,8 @@ static int run_repair(void *arg)
     krc_options_free(options);
     if (rc >= 0 || rc == KRC_E_INCOMPLETE)
         cmd_report_unmatched(&a->matches, KRC_FOUND_PARTITION_MISSING);
+    else
+        cmd_explain_optional_cluster(&a->source, &error);
     free(a->matches.found);
     if (rc == 0)
         CMD_FIND(NOTE, KRC_NOWHERE, "%s needs no repair%s", a->archive,
@@ -95,6 +95,8 @@ static const struct cmd_flag repair_flags[] = {
      .set = cmd_set_true, .at = offsetof(struct repair, execute)},
     {'b', "bootstrap-server", "HOST:PORT[,...]", "read missing records from this cluster again",
      .set = cmd_set_common, .property = "bootstrap.servers", .repeat = CMD_REPEAT_REFUSED},
+    {'d', "log-dir", "DIR", "name the archive with a flag instead of an argument",
+     .set = cmd_set_text, .at = offsetof(struct repair, archive), .repeat = CMD_REPEAT_REFUSED},
     {'t', "topic", "TOPIC|^REGEX",
      "check only these topics, or some of their partitions (TOPIC:0,2-4); repeatable",
      .set = cmd_set_common},
@@ -132,13 +134,14 @@ const struct cmd_command cmd_repair = {
     .usage = "DIR|s3://BUCKET/PREFIX [-b HOST:PORT] [--execute] [flags]",
     .text =
         "Check every file of a backup. Rebuild its metadata from what survives, read damaged or "
-        "missing records from the cluster again, and record what is gone. A repair deletes "
-        "nothing: it moves damaged files to _krc/damaged/. No backup may be running.\n",
+        "missing records again from the cluster that -b or a properties file names, and record "
+        "what is gone. A repair deletes nothing: it moves damaged files to _krc/damaged/. No "
+        "backup may be running.\n",
     .common = "-b|--execute|-t|-F",
     .examples = "  krc repair s3://backups/kafka -b localhost:9092 --execute",
     .sections = repair_sections,
     .notes = repair_notes,
-    .operand = offsetof(struct repair, archive),
+    .operand_flag = "-d",
     .main = start_repair,
     .check = check_repair_flags,
     .run = run_repair,

@@ -441,7 +441,7 @@ static const struct cmd_note notes[] = {
 const struct cmd_command cmd_restore = {
     .name = "restore",
     .summary = "write a backup into a cluster, exactly once",
-    .usage = "-d DIR --to-bootstrap-server HOST:PORT [flags]\n--jsonl PATH --to-bootstrap-server "
+    .usage = "[-d] DIR --to-bootstrap-server HOST:PORT [flags]\n--jsonl PATH --to-bootstrap-server "
              "HOST:PORT [flags]",
     .text = "Write the committed records of a backup into a cluster, with their partitions, order, "
             "timestamps, keys, values and headers. Missing topics are created. Group offsets and "
@@ -453,6 +453,7 @@ const struct cmd_command cmd_restore = {
     .examples = "  krc restore -d archive --to-bootstrap-server new:9092 --execute",
     .sections = sections,
     .notes = notes,
+    .operand_flag = "-d",
     .main = start,
     .check = check,
     .run = run,

@@ -313,7 +313,7 @@ static const struct cmd_section sections[] = {
 const struct cmd_command cmd_verify = {
     .name = "verify",
     .summary = "check log directories and archives; print their batches",
-    .usage = "-d DIR [flags]\n-d s3://BUCKET/PREFIX [flags]",
+    .usage = "[-d] DIR [flags]\n[-d] s3://BUCKET/PREFIX [flags]",
     .text =
         "Read everything and check it: lengths, checksums, records and offsets; indexes, producer "
         "snapshots, leader epochs and checkpoints against the log. Print a line for each error, "
@@ -327,6 +327,7 @@ const struct cmd_command cmd_verify = {
                 "  krc verify -d /var/lib/kafka -t __consumer_offsets --records",
     .sections = sections,
     .notes = cmd_exit_notes,
+    .operand_flag = "-d",
     .main = start,
     .check = check,
     .run = run,

@@ -134,11 +134,18 @@ static int check_size(const char *path, const uint8_t *header, int64_t size, krc
 int krc_store_check_file(const char *path, krc_error *error)
 {
     struct stat st;
+    if (strncmp(path, "s3://", 5) == 0)
+        return krc_fail(error, KRC_E_INVALID,
+                        "an offset store is a local SQLite file, and cannot be in a bucket: to see "
+                        "how far a replay into a bucket has come, use krc files or krc offsets at "
+                        "-d, or for a replay with --join, the lag of its group in the cluster");
     if (stat(path, &st) < 0)
         return errno == ENOENT ? 0 : krc_fail_errno(error, "cannot read the offset store %s", path);
     if (!S_ISREG(st.st_mode))
         return krc_fail(error, KRC_E_STORE,
-                        "%s is not a regular file; use another name for the offset store", path);
+                        "%s is not a regular file: name the offset store's own file, such as the "
+                        "krc.db in a replay's directory",
+                        path);
     if (st.st_size == 0)
         return 0;
     uint8_t header[HEADER_BYTES] = {0};

@@ -238,8 +238,10 @@ static int check_tables(struct krc_store *store, krc_error *error)
 
 static int fail_none(const struct krc_store *store, krc_error *error)
 {
-    return krc_fail(error, KRC_E_NOT_FOUND, "no offset store %s: nothing was committed to it yet",
-                    store->path);
+    bool has_scheme = strstr(store->path, "://") != NULL || strncmp(store->path, "sqlite:", 7) == 0;
+    return krc_fail(error, KRC_E_NOT_FOUND, "no offset store %s: %s", store->path,
+                    has_scheme ? "name a store by the plain path of its local SQLite file"
+                               : "nothing was committed to it yet");
 }
 
 /*

@@ -31,6 +31,8 @@ struct cmd_command {
     /* The offset, in the arguments struct, of the string that receives the positional argument, or
      * 0 if the command takes no positional argument. */
     size_t operand;
+    /* The flag whose values may also be given as positional arguments, such as "-d", or NULL. */
+    const char *operand_flag;
 
     /* Runs the command, with the last word of its name as argv[0].  Returns an enum cmd_status. */
     int (*main)(const struct cmd_command *self, int argc, char **argv);

@@ -220,13 +220,6 @@ static const struct cmd_command *command_with(const struct cmd_command *self, co
     return found;
 }
 
-/* Whether other commands name an archive with this flag, and this one takes it as its operand. */
-static bool is_operand(const struct cmd_command *command, const char *typed)
-{
-    return strncmp(command->usage, "DIR", 3) == 0 &&
-           (strcmp(typed, "-d") == 0 || strcmp(typed, "--log-dir") == 0);
-}
-
 int cmd_refuse_flag(const struct cmd_command *command, const char *typed)
 {
     const char *instead = instead_of(command, typed);
@@ -240,8 +233,6 @@ int cmd_refuse_flag(const struct cmd_command *command, const char *typed)
     (void)has_flag(command, typed, &nearest);
     if (instead != NULL)
         return cmd_usage("%s: unknown flag %s: %s", command->name, typed, instead);
-    if (is_operand(command, typed))
-        return cmd_usage("%s: name the archive without %s", command->name, typed);
     const struct cmd_command *other = command_with(command, typed);
     if (other != NULL)
         return cmd_usage("%s: does not use %s, which is a flag of krc %s", command->name, typed,

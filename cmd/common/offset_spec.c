@@ -117,12 +117,6 @@ int cmd_refuse_from(const char *typed, const char *text)
     return cmd_usage("%s \"%s\": %s", typed, text, advice);
 }
 
-bool cmd_parse_time(const char *text, struct cmd_offset_spec *time)
-{
-    bool is_date = strspn(text, "0123456789") == 4 && text[4] == '-';
-    return is_date ? parse_time(text, time) : cmd_parse_until(text, time) && time->kind == CMD_TIME;
-}
-
 bool cmd_is_likely_ms(int64_t number)
 {
     return number >= 1000000000000 && number < 4000000000000;
@@ -177,6 +171,18 @@ int cmd_check_time_unit(const char *typed, const struct cmd_offset_spec *time)
 {
     char mistake[MISTAKE_MAX];
     return has_wrong_unit(time, mistake) ? cmd_usage("%s %s", typed, mistake) : CMD_DONE;
+}
+
+/* Without an @, a small number is more likely an offset, an id or a count of days. */
+bool cmd_parse_time(const char *text, struct cmd_offset_spec *time)
+{
+    char mistake[MISTAKE_MAX];
+    const char *at = strchr(text, '@');
+    if (at != NULL)
+        return (at == text || (at == text + 1 && strchr("se", *text) != NULL)) &&
+               parse_time(at + 1, time);
+    return parse_time(text, time) &&
+           (!time->is_number || cmd_is_likely_ms(time->number) || has_wrong_unit(time, mistake));
 }
 
 void cmd_explain_empty_range(const struct cmd_offset_spec *from,

@@ -35,7 +35,7 @@ bool cmd_parse_until(const char *text, struct cmd_offset_spec *until);
 /* Reports an invalid value of -o, and returns CMD_USAGE. */
 int cmd_refuse_from(const char *typed, const char *text);
 
-/* Parses @TIME, or a date or an ISO time without the @. */
+/* Parses a time where no offset is allowed, so the @ is optional.  Call cmd_check_time_unit next. */
 bool cmd_parse_time(const char *text, struct cmd_offset_spec *time);
 
 /*

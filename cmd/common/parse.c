@@ -110,13 +110,19 @@ static int refuse(const struct parser *parser, const struct cmd_command *self, i
     return cmd_refuse_flag(self, typed);
 }
 
+/* Returns the index of the flag "-x" or "--name", or -1. */
+static int find_flag(const struct parser *parser, const char *typed)
+{
+    for (int i = 0; i < parser->count; i++)
+        if (cmd_flag_is(parser->flags[i], typed))
+            return i;
+    return -1;
+}
+
 /* Whether a value is the next flag: "-b -t orders", where a shell's variable was empty. */
 static bool is_flag(const struct parser *parser, const char *value)
 {
-    for (int i = 0; i < parser->count; i++)
-        if (cmd_flag_is(parser->flags[i], value))
-            return true;
-    return false;
+    return find_flag(parser, value) >= 0;
 }
 
 /* Whether a word is a long flag with one dash, which getopt reads as letters. */
@@ -164,12 +170,18 @@ static int check_repeat(struct parser *parser, const struct cmd_command *self, i
     return CMD_DONE;
 }
 
+static int set_flag(struct parser *parser, const struct cmd_command *self, int i, const char *typed,
+                    char *value)
+{
+    int status = check_repeat(parser, self, i, value);
+    const struct cmd_flag *flag = parser->flags[i];
+    return status == CMD_DONE ? flag->set(parser->targets[i], flag, typed, value) : status;
+}
+
 static bool is_given(const struct parser *parser, const char *flag)
 {
-    for (int i = 0; i < parser->count; i++)
-        if (cmd_flag_is(parser->flags[i], flag) && parser->given[i] != NULL)
-            return true;
-    return false;
+    int i = find_flag(parser, flag);
+    return i >= 0 && parser->given[i] != NULL;
 }
 
 static int refuse_one_dash(const struct cmd_command *self, const char *word)
@@ -258,6 +270,41 @@ static int refuse_secret(const struct cmd_command *self)
                      self->name);
 }
 
+/* Gives operands to the command's `operand_flag`.  Once that flag has a value, it only gets those that
+ * name a place, because the others are more likely topics.  `rest` is that of word_after_secret. */
+static int set_operands(struct parser *parser, const struct cmd_command *self, char **words,
+                        const char *rest)
+{
+    const char *flag = self->operand_flag;
+    int status = CMD_DONE;
+    for (char *word; status == CMD_DONE && (word = words[optind]) != NULL; optind++) {
+        bool is_place = access(word, F_OK) == 0 || strncmp(word, "s3://", 5) == 0;
+        if (!is_place && (is_given(parser, flag) || word == rest || may_be_secret(word)))
+            break;
+        status = set_flag(parser, self, find_flag(parser, flag), flag, word);
+    }
+    return status;
+}
+
+/* Takes the words that getopt has left.  `from` is that of value_of_from. */
+static int take_operands(struct parser *parser, const struct cmd_command *self, void *arguments,
+                         char **words, const char *from, const char *rest)
+{
+    bool has_surplus = self->operand == 0 || words[optind + 1] != NULL;
+    for (int i = 1; has_surplus && i < optind; i++)
+        if (lacks_dash(parser, words[i])) /* "-to DIR" was read as "-t o DIR" */
+            return refuse_one_dash(self, words[i]);
+    int status = self->operand_flag != NULL ? set_operands(parser, self, words, rest) : CMD_DONE;
+    for (int i = optind; status == CMD_DONE && has_surplus && words[i] != NULL; i++)
+        if (words[i] == rest || may_be_secret(words[i]))
+            return refuse_secret(self);
+    if (self->operand != 0)
+        *(const char **)((char *)arguments + self->operand) = words[optind++];
+    if (status != CMD_DONE || words[optind] == NULL)
+        return status;
+    return from != NULL ? refuse_from(self, from) : refuse_operand(parser, self, words[optind]);
+}
+
 /* Messages about the flags before --log-format have that format, too. */
 static bool wants_json_log(int argc, char **argv)
 {
@@ -289,30 +336,16 @@ int cmd_parse(const struct cmd_command *self, void *arguments, int argc, char **
         int i = flag_of(&parser, option, typed);
         if (optarg != NULL && optarg == argv[optind - 1] && is_flag(&parser, optarg))
             return cmd_usage("%s: %s needs a value, not the flag %s", self->name, typed, optarg);
-        status = check_repeat(&parser, self, i, optarg);
-        if (status == CMD_DONE)
-            status = parser.flags[i]->set(parser.targets[i], parser.flags[i], typed, optarg);
+        status = set_flag(&parser, self, i, typed, optarg);
     }
     if (status != CMD_DONE || optind == argc)
         return status;
-    int first_surplus = optind + (self->operand != 0);
-    for (int i = optind; i < argc && first_surplus < argc; i++)
-        if (argv[i] == rest || may_be_secret(argv[i]))
-            return refuse_secret(self);
-    if (self->operand != 0)
-        *(const char **)((char *)arguments + self->operand) = argv[optind++];
-    for (int i = 1; optind < argc && i < optind; i++)
-        if (lacks_dash(&parser, argv[i])) /* "-to DIR" was read as "-t o DIR" */
-            return refuse_one_dash(self, argv[i]);
-    if (optind == argc)
-        return CMD_DONE;
-    return from != NULL ? refuse_from(self, from) : refuse_operand(&parser, self, argv[optind]);
+    return take_operands(&parser, self, arguments, argv, from, rest);
 }
 
 /* ---- Actions --------------------------------------------------------------------------------- */
 
-/* Whether a flag that any of the command's actions may have is followed by its value. */
-static bool takes_next(const struct cmd_command *command, const char *word)
+bool cmd_takes_next(const struct cmd_command *command, const char *word)
 {
     for (const struct cmd_command *c = NULL; (c = cmd_next_action(command, c)) != NULL;)
         for (const struct cmd_section *s = c->sections; s != NULL && s->flags != NULL; s++)
@@ -331,7 +364,7 @@ const struct cmd_command *cmd_choose(int argc, char **argv, int *words)
     if (command == NULL)
         return NULL;
     while (at < argc && argv[at][0] == '-')
-        at += takes_next(command, argv[at]) ? 2 : 1;
+        at += cmd_takes_next(command, argv[at]) ? 2 : 1;
     if (at >= argc)
         return command;
     snprintf(name, sizeof name, "%s %s", command->name, argv[at]);

@@ -16,4 +16,7 @@ const struct cmd_command *cmd_choose(int argc, char **argv, int *words);
 /* Sets all flags and the operand in `arguments`, or prints --help.  Returns like a cmd_flag_fn. */
 int cmd_parse(const struct cmd_command *self, void *arguments, int argc, char **argv);
 
+/* Whether a flag that any of the command's actions may have is followed by its value. */
+bool cmd_takes_next(const struct cmd_command *command, const char *word);
+
 #endif

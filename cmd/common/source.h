@@ -103,6 +103,10 @@ int cmd_announce_whole_logs(const struct cmd_source *source);
  * group decides these.  `end` is the message's phrase for how long partitions are read. */
 int cmd_source_check_join(const struct cmd_source *source, const char *command, const char *end);
 
+/* After an I/O error of a command that needs no cluster, says how to leave out the cluster that
+ * only a properties file names. */
+void cmd_explain_optional_cluster(const struct cmd_source *source, const krc_error *error);
+
 /* Reports an error like cmd_fail.  With `gave_up`, first says that --timeout-ms has expired. */
 int cmd_fail_in_time(const struct cmd_source *source, bool gave_up, const krc_error *error);
 

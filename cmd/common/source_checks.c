@@ -91,6 +91,13 @@ int cmd_fail_in_time(const struct cmd_source *source, bool gave_up, const krc_er
     return CMD_FAILED;
 }
 
+void cmd_explain_optional_cluster(const struct cmd_source *source, const krc_error *error)
+{
+    if (!source->has_servers && cmd_source_is_cluster(source) && error->code == KRC_E_IO)
+        cmd_say("a properties file names a cluster; if that cluster is gone, add -X "
+                "bootstrap.servers=");
+}
+
 int cmd_limit_timeout(krc_config *config, int64_t timeout_ms)
 {
     static const char name[] = "default.api.timeout.ms";

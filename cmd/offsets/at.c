@@ -55,7 +55,7 @@ static void want_one(struct listing *l, const char *name, enum krc_offset_kind k
 
 static int choose(struct listing *l, const char *where)
 {
-    struct cmd_offset_spec from = {0}, until = {0};
+    struct cmd_offset_spec time = {0};
     l->width = SPOTS;
     memcpy(l->wanted, spots, sizeof spots);
     for (size_t i = 0; where != NULL && i < SPOTS; i++)
@@ -63,14 +63,14 @@ static int choose(struct listing *l, const char *where)
             want_one(l, where, spots[i].kind);
     if (where == NULL || l->width == 1)
         return CMD_DONE;
-    if (!cmd_parse_from(where, &from, &until) || from.kind != CMD_TIME)
+    if (!cmd_parse_time(where, &time))
         return cmd_usage("offsets at \"%s\": use earliest, latest, max-timestamp, earliest-local, "
                          "latest-tiered, @MS, @YYYY-MM-DD[Thh:mm:ss], @now or @-10m",
                          where);
-    if (cmd_check_time_unit("offsets at", &from) != CMD_DONE)
+    if (cmd_check_time_unit("offsets at", &time) != CMD_DONE)
         return CMD_USAGE;
     want_one(l, where, KRC_OFFSET_FOR_TIME);
-    l->timestamp_ms = from.number;
+    l->timestamp_ms = time.number;
     return CMD_DONE;
 }
 

@@ -9,6 +9,7 @@
 
 #include "cmd/common/help.h"
 #include "cmd/common/mistyped.h"
+#include "cmd/common/parse.h"
 #include "cmd/common/report.h"
 #include "cmd/common/run.h"
 #include "cmd/common/times.h"
@@ -16,20 +17,15 @@
 
 /* ---- Flags ----------------------------------------------------------------------------------- */
 
-/* Other tools take seconds or milliseconds since 1970, and tell them apart by their digits. */
-static int refuse_datetime(const char *typed, const char *value)
+static int parse_datetime(const char *typed, const char *value, int64_t *ms)
 {
-    const char *digits = value + (value[0] == '@');
-    size_t len = strspn(digits, "0123456789");
-    int64_t number;
-    char text[40];
-    if ((len != 10 && len != 13) || !cmd_parse_number(digits, &number))
+    struct cmd_offset_spec time = {0};
+    if (!cmd_parse_time(value, &time))
         return cmd_usage("%s \"%s\": must be a time such as 2026-01-31T12:00:00.000Z (default: "
                          "UTC), 2026-01-31, or -10m",
                          typed, value);
-    cmd_format_datetime(len == 10 ? number * 1000 : number, text);
-    return cmd_usage("%s \"%s\": if that is %s since 1970, use %s", typed, value,
-                     len == 10 ? "seconds" : "milliseconds", text);
+    *ms = time.number;
+    return cmd_check_time_unit(typed, &time);
 }
 
 static int parse_target(const struct offsets_options *options, const char *typed, int64_t *number)
@@ -45,7 +41,7 @@ static int parse_target(const struct offsets_options *options, const char *typed
             return cmd_usage("%s \"%s\": must be a number, such as -10 or +10", typed, value);
         return CMD_DONE;
     case TO_DATETIME:
-        return cmd_parse_moment(value, number) ? CMD_DONE : refuse_datetime(typed, value);
+        return parse_datetime(typed, value, number);
     case BY_DURATION:
         if (!cmd_parse_duration(value, number))
             return cmd_usage("%s \"%s\": must be a duration such as P1D or PT2H30M", typed, value);
@@ -210,9 +206,23 @@ static int start(const struct cmd_command *self, int argc, char **argv)
     return status;
 }
 
+/* Puts an @ before a time such as -1h, which getopt would read as flags. */
+static int start_at(const struct cmd_command *self, int argc, char **argv)
+{
+    static char time[24];
+    for (int i = 1; i < argc && *time == '\0'; i++)
+        if (argv[i][0] == '-' && cmd_parse_moment(argv[i], &(int64_t){0}) &&
+            !cmd_takes_next(&cmd_offsets, argv[i - 1])) {
+            snprintf(time, sizeof time, "@%s", argv[i]);
+            argv[i] = time;
+        }
+    return start(self, argc, argv);
+}
+
 /* ---- Actions --------------------------------------------------------------------------------- */
 
-#define RUN .notes = cmd_offsets_notes, .main = start, .check = check, .run = act
+#define RUN_FROM(first) .notes = cmd_offsets_notes, .main = (first), .check = check, .run = act
+#define RUN RUN_FROM(start)
 #define LOGS {"Logs and partitions", cmd_log_flags, offsetof(struct offsets_options, source)}
 #define MESSAGES {"Messages, on stderr", cmd_message_format_flags, 0}
 #define PLACES                                                                                 \
@@ -353,7 +363,7 @@ static const struct cmd_flag targets[] = {
     {0, "shift-by", "N", "move by N offsets: 10 or -10", .set = set_target, .least = SHIFT_BY},
     {0, "to-current", NULL, "commit the current offset again", .set = set_target,
      .least = TO_CURRENT},
-    {0, "to-datetime", "TIME", "move to YYYY-MM-DD[Thh:mm:ss[.sss]][Z|+hh:mm]" LOG,
+    {0, "to-datetime", "TIME", "move to YYYY-MM-DD[Thh:mm:ss[.sss]][Z|+hh:mm], MS, now or -10m" LOG,
      .set = set_target, .least = TO_DATETIME},
     {0, "by-duration", "PnDTnHnMnS", "move back by a duration from now" LOG, .set = set_target,
      .least = BY_DURATION},
@@ -414,14 +424,14 @@ const struct offsets_action cmd_offsets_at = {
                         "  max-timestamp   the record with the largest timestamp\n"
                         "  earliest-local  the first offset on the broker's own disks\n"
                         "  latest-tiered   the last record in tiered storage\n"
-                        "  @TIME           the first record at or after @MS, @now, @-10m or\n"
-                        "                  @YYYY-MM-DD[Thh:mm:ss]; without one, the end\n",
+                        "  [@]TIME         the first record at or after MS, now, -10m or\n"
+                        "                  YYYY-MM-DD[Thh:mm:ss]; without one, the end\n",
                 .common = "-b|-d|-t|-J|-F",
                 .examples = "  krc offsets at -b localhost:9092 -t orders\n"
                             "  krc offsets at @-1h -b localhost:9092 -t orders -J",
                 .sections = at_sections,
                 .operand = offsetof(struct offsets_options, where),
-                RUN},
+                RUN_FROM(start_at)},
     .act = offsets_at,
     .needs_log = true,
 };

@@ -97,6 +97,33 @@ def test_an_unconfirmed_policy_is_not_trusted(s: Scene, *, has_journals: bool) -
     assert not prune(s.archive, "-ta")
 
 
+def name_in_file(s: Scene, address: str) -> list[object]:
+    path = s.archive.with_name("client.properties")
+    path.write_text(f"bootstrap.servers={address}\n")
+    return ["-F", path]
+
+
+def test_a_prune_asks_the_cluster_of_a_file(s: Scene) -> None:
+    s.cluster.configure("a", "cleanup.policy", "delete")
+    s.produce_everywhere("mn")
+    replay(s, "--rotate", 1)
+    s.cluster.configure("a", "cleanup.policy", "compact")
+    assert "it is compacted" in prune(s.archive, "-t", "a", *name_in_file(s, s.source.address))
+    gone = name_in_file(s, "127.0.0.1:1")
+    assert "add -X bootstrap.servers=" in prune(s.archive, *gone, status=1)
+    assert not prune(s.archive, "-t", "a", *gone, "-X", "bootstrap.servers=")
+
+
+def test_a_repair_reads_from_the_cluster_of_a_file(s: Scene) -> None:
+    s.back_up()
+    count = count_records(s.archive, "a")
+    next((s.archive / "a-0").glob("*.log*")).unlink()
+    gone = name_in_file(s, "127.0.0.1:1")
+    assert "add -X bootstrap.servers=" in krc("repair", s.archive, *gone, status=1).stderr
+    krc("repair", s.archive, "--execute", *name_in_file(s, s.source.address), status=0)
+    assert count_records(s.archive, "a") == count
+
+
 # ---- Restores
 
 

@@ -138,8 +138,10 @@ prune --delete|--keep DURATION
 txns list|krc txns alone
 read --from-timestamp 5|use -o @TIME
 offsets at -t t:0:1700000000000|use krc offsets at @MS
-offsets reset --to-datetime 1700000000|use 2023-11-14T22:13:20.000Z
-offsets reset --to-datetime @1700000000001|use 2023-11-14T22:13:20.001Z
+offsets reset --to-datetime 1700000000|for seconds, use @1700000000000
+offsets reset --to-datetime @1700000000|for seconds, use @1700000000000
+prune x --before 30|is not a time
+verify -X sasl.password=two words|may contain a secret
 offsets reset --to-earliest --export|not a plan
 offsets reset --to-group g|krc offsets import -g NEW
 offsets reset --offset 6|use --to-offset N

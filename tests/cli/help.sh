@@ -71,7 +71,7 @@ read --property print.key=true|read: unknown flag --property: use -J for keys, h
 read -b x:1 orders|read: unexpected argument "orders"; did you mean -t orders?
 read —topic orders|read: "—topic" begins with a typographic dash: type - or --
 read -b -t orders|read: -b needs a value, not the flag -t
-verify /var/lib/kafka|verify: unexpected argument "/var/lib/kafka"; did you mean -d /var/lib/kafka?
+topics /var/lib/kafka|topics: unexpected argument "/var/lib/kafka"; did you mean -d /var/lib/kafka?
 read -b x/y:1 -t y|bootstrap.servers: invalid entry "x/y:1": use HOST:PORT
 read -b x:1 -t ord.*|-t "ord.*": not a valid topic name: a regular expression needs a leading ^
 read -b x:1 -t a,b|-t "a,b": repeat -t for each topic
@@ -84,7 +84,7 @@ read --consumer.config x|read: unknown flag --consumer.config: use -F FILE
 replay -follow|replay: unknown flag -follow; did you mean --follow?
 read --compress zstd|read: does not use --compress, which is a flag of krc replay
 verify --deep-iteration|verify: unknown flag --deep-iteration: use krc verify --records
-offsets at -d x now|offsets at "now": use earliest, latest, max-timestamp, earliest-local, latest-tiered, @MS, @YYYY-MM-DD[Thh:mm:ss], @now or @-10m
+offsets at -d x 5|offsets at "5": use earliest, latest, max-timestamp, earliest-local, latest-tiered, @MS, @YYYY-MM-DD[Thh:mm:ss], @now or @-10m
 offsets at|offsets at: needs the log: name it with -b or -d
 verify --offsets-decoder|verify: unknown flag --offsets-decoder: krc verify --records decodes the topics that -t names
 offsets list --reset-offsets|offsets list: unknown flag --reset-offsets: use krc offsets reset
@@ -92,10 +92,10 @@ offsets list --delete-offsets|offsets list: unknown flag --delete-offsets: use k
 txns abort -b x:1|txns abort: no topic: name one with -t, or all that match with -t ^REGEX
 txns abort -d x -t t|txns abort: unknown flag -d: a log directory cannot be changed; name a cluster with -b
 txns abort -b x:1 -t t --execute --dry-run|txns abort: --execute and --dry-run exclude each other
-status -d backup|status: name the archive without -d
+status -d backup orders|status: unexpected argument "orders"; did you mean -t orders?
 status --to backup|status: name the backup without a flag, as in krc status DIR
 repair --to backup|repair: name the backup without a flag, as in krc repair DIR
-repair backup --log-dir=other|repair: name the archive without --log-dir
+repair . --log-dir=other|repair: --log-dir is given twice, as "other" and ".": give one DIR
 repair backup --until 3 --execute|repair: does not use --until, which is a flag of krc read
 repair backup -g billing|repair: does not use -g, which is a flag of krc read
 offsets lag --execute|offsets lag: does not use --execute, which is a flag of krc offsets import

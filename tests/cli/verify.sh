@@ -113,7 +113,7 @@ run 0 verify -d "$LOGS"
 same 'what it leaves out' "krc: left out __cluster_metadata, __consumer_offsets, __transaction_state: name internal \
 topics with -t to check them" "$(head -n 1 "$dir/err")"
 run 0 verify --help
-same 'help' 'krc verify -d DIR [flags]' "$(head -n 1 "$dir/out")"
+same 'help' 'krc verify [-d] DIR [flags]' "$(head -n 1 "$dir/out")"
 same 'help lists only flags that apply' 0 "$(grep -c -e --store -e --until -e --group "$dir/out")"
 if [ -c /dev/full ]; then
     "$KRC" verify -q -d "$LOGS" -t txns >/dev/full 2>"$dir/err"
