@@ -155,11 +155,11 @@ START_TEST(a_run_to_the_end_keeps_what_is_behind_an_open_transaction)
 {
     commit_behind_an_open_transaction();
     ck_assert(back_up()->is_consistent);
-    OK(plan_with(NULL, NULL));
+    OK(plan_with("point", "none"));
     check_says(flaw(), id_of(1));
     check_says(flaw(), "restores a state in which they agree");
     for (int i = 0; i < 2; i++) {
-        OK(plan_with("point", id_of(1)));
+        OK(i == 0 ? plan_with(NULL, NULL) : plan_with("point", id_of(1)));
         ck_assert_str_eq(flaw(), "");
         check_restored(17, 3);
     }
