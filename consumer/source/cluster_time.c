@@ -70,10 +70,12 @@ int64_t krc_source_ms_to_end(const struct krc_cluster_source *s)
 static void note_unstable_end(struct krc_cluster_source *s)
 {
     struct krc_unstable_end *u = &s->unstable;
-    u->high = s->fetch->high_watermark;
     u->seen_ms = s->fetch->fetching->link->now_ms;
-    if (u->deadline_ms == 0)
+    if (u->deadline_ms == 0) {
         u->deadline_ms = u->seen_ms + s->base.config->window_wait_ms;
+        u->first_high = s->fetch->high_watermark;
+    }
+    u->high = krc_least(s->fetch->high_watermark, u->first_high);
 }
 
 /*

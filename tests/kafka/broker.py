@@ -16,11 +16,12 @@ from segments import check_segments
 
 def copy_live(logs, to):
     """Copies the files that exist at the start. Only the last file of a partition still grows,
-    and files may disappear meanwhile."""
-    for path in sorted(glob.glob(f"{logs}/**", recursive=True)):
+    and files may disappear meanwhile.  The checkpoints come first, as the manual advises."""
+    paths = glob.glob(f"{logs}/**", recursive=True)
+    for path in sorted(paths, key=lambda path: (not path.endswith("-offset-checkpoint"), path)):
         target = os.path.join(to, os.path.relpath(path, logs))
+        os.makedirs(target if os.path.isdir(path) else os.path.dirname(target), exist_ok=True)
         if os.path.isdir(path):
-            os.makedirs(target, exist_ok=True)
             continue
         try:
             shutil.copyfile(path, target)

@@ -194,7 +194,8 @@ def test_the_search_for_a_tail_leaves_a_gap_its_warning():
 @pytest.mark.parametrize("form", ["-J", "--csv", "-f%s"])
 def test_values_that_cannot_be_decoded(tmp_path, form):
     folder = write_log(tmp_path, [Record(b"abc")] * 20)
-    lines = command("read", "-qd", folder, "--decode", "value=>q", form).stderr.splitlines()
+    done = command("read", "-qd", folder, "--decode", "value=>q", form, status=3)
+    lines = done.stderr.splitlines()
     assert "offset 0" in lines[0] and "20 values could not be decoded" in lines[-1]
 
 

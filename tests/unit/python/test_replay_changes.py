@@ -63,7 +63,8 @@ def test_a_member_continues_with_a_new_schema(tmp_path):
             return result.account.delivered
 
         brokers.tell("create t 1")
-        assert replay("a") == 1
+        with pytest.raises(krc.errors.IncompleteError, match="fields that get no columns"):
+            replay("a")
         with pytest.raises(krc.errors.MismatchError, match="replay.new.schema"):
             replay("a", "b")
         assert replay("a", "b", new_schema=True) == 3

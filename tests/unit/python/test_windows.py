@@ -130,6 +130,17 @@ def test_the_wait_outlasts_a_new_leader(t):
     assert t.export("read", T0, T0 + 1, elect_and_commit) == ([0, 1], False)
 
 
+@pytest.mark.parametrize("way", WAYS)
+def test_the_wait_is_not_for_the_next_transaction_of_a_backfill(t, way):
+    def begin_another_and_commit():
+        t.produce(T0, 8)
+        t.finish(7)
+
+    t.produce(T0)
+    t.produce(T0, 7)
+    assert t.export(way, T0, T0 + 1, begin_another_and_commit) == ([0, 1], False)
+
+
 def test_an_end_to_come_waits_when_it_has_come(t):
     t.produce(T0, 7)
     soon = int(time.time() * 1000) + 300

@@ -88,7 +88,7 @@ int krc_verify_load(struct krc_verify *v, const char *name, struct krc_buffer *f
 
 /*
  * Returns the kind of finding for a file that is newer than the log: damage, unless the broker was
- * killed or is running.
+ * killed or is running, and only a note if the log has grown since it was opened.
  */
 enum krc_found krc_verify_lag_kind(const struct krc_verify *v);
 

@@ -3,6 +3,7 @@
  */
 #include <limits.h>
 #include <stdarg.h>
+#include <sys/stat.h>
 
 #include "kafka/logdir/load.h"
 #include "backup/verify/verify.h"
@@ -36,9 +37,20 @@ int krc_verify_load(struct krc_verify *v, const char *name, struct krc_buffer *f
     return rc;
 }
 
+/* A broker writes a segment before its indexes, and krc reads only as much as it first saw. */
+static bool has_grown(const struct krc_log *log)
+{
+    char path[PATH_MAX];
+    struct stat now;
+    if (log->files != NULL || log->segment_count == 0)
+        return false;
+    krc_log_path(log, log->segment_count - 1, ".log", path, sizeof path);
+    return stat(path, &now) == 0 && now.st_size > log->segments[log->segment_count - 1].size;
+}
+
 enum krc_found krc_verify_lag_kind(const struct krc_verify *v)
 {
-    return !v->log->place->stopped_cleanly && v->segments_begun == v->log->segment_count
-               ? KRC_FOUND_LOG_UNPROVEN
-               : KRC_FOUND_FILE_DAMAGED;
+    if (v->log->place->stopped_cleanly || v->segments_begun != v->log->segment_count)
+        return KRC_FOUND_FILE_DAMAGED;
+    return has_grown(v->log) ? KRC_FOUND_NOTE : KRC_FOUND_LOG_UNPROVEN;
 }

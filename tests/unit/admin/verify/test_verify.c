@@ -23,6 +23,8 @@ static struct krc_buffer bytes;
 static char findings[64][1024]; /* "fault: ..." or "note: ..."; the test's folder is replaced by
                                    DIR */
 static size_t finding_count;
+static int last_severity;
+static const char *growing; /* a file that grows at each finding, or NULL */
 
 static void setup(void)
 {
@@ -42,6 +44,9 @@ static void add_finding(void *arg, const struct krc_finding *finding)
     char *out = findings[finding_count++];
     const char *root = arg, *at = strstr(sentence, root);
     ck_assert_uint_le(finding_count, 64);
+    last_severity = (int)finding->severity;
+    if (growing != NULL)
+        ck_assert_int_eq(truncate(tempdir_path("%s", growing), 1 << 20), 0);
     if (at == NULL)
         snprintf(out, 1024, "%s: %s", fault ? "fault" : "note", sentence);
     else
@@ -274,6 +279,21 @@ START_TEST(an_index_that_is_being_truncated)
     expect("note: 4 extra bytes after the last entry: byte 10485756 of DIR/" FIRST ".timeindex");
     tempdir_write_text(".kafka_cleanshutdown", "");
     expect("fault: 4 extra bytes after the last entry: byte 10485756 of DIR/" FIRST ".timeindex");
+}
+END_TEST
+
+START_TEST(an_index_may_be_ahead_of_a_log_that_grows)
+{
+    tempdir_copy(FIXTURES "kafka-4.3.1/txns-0", "t-0");
+    resize("00000000000000000000.index", 56 + 4); /* its note lets the log grow */
+    set_int("00000000000000000000.index", 52, 99999, 4);
+    verify();
+    ck_assert_int_eq(last_severity, KRC_FINDING_INCOMPLETE);
+    growing = FIRST ".log";
+    verify();
+    growing = NULL;
+    ck_assert_ptr_nonnull(strstr(findings[finding_count - 1], "after the end of the segment"));
+    ck_assert_int_eq(last_severity, KRC_FINDING_NOTE);
 }
 END_TEST
 
@@ -627,6 +647,7 @@ int main(void)
         a_change_of_any_byte_in_a_compacted_log,
         a_change_of_any_byte_in_an_old_log,
         offset_index,
+        an_index_may_be_ahead_of_a_log_that_grows,
         time_index,
         a_time_index_that_skips_a_later_time,
         an_index_without_its_segment,
