@@ -58,11 +58,9 @@ def test_segments_read_like_local_ones(prefix, tmp_path, until):
     for to in (prefix, tmp_path / "local"):
         for topic in ("txns", "^codec.*"):
             replay(REAL, to, "--format", "segment", "-t", topic, *until * (topic == "txns"))
-    read = [
-        krc("read", "-d", d, "-J").stdout
-        for d in (prefix.download(tmp_path / "copy"), tmp_path / "local")
-    ]
-    assert read[0] == read[1] != b""
+    # Without _krc/, nothing shows that the last offsets of txns were aborted.
+    copy = krc("read", "-d", prefix.download(tmp_path / "copy"), "-J", status=0 if until else 3)
+    assert copy.stdout == krc("read", "-d", tmp_path / "local", "-J").stdout != b""
 
 
 @pytest.mark.parametrize("connections", [1, 32])

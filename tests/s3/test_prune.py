@@ -107,7 +107,8 @@ def test_a_stored_position_is_out_of_range(prefix, hourly, tmp_path):
     prune(prefix, 3)
     stored = store_with(tmp_path / "store", "t", 29)
     assert offsets(prefix, *stored, "--auto-offset-reset", "none", status=1) == []
-    assert offsets(prefix, *stored, status=3) == offsets(prefix, "-o", at(0)) == [*range(30, 100)]
+    for start in stored, ["-o", at(0)]:
+        assert offsets(prefix, *start, status=3) == [*range(30, 100)]
     assert offsets(prefix, *store_with(tmp_path / "other", "t", 30)) == [*range(30, 100)]
 
 
@@ -175,7 +176,10 @@ def test_random_times_and_prunes(minio, proxy, tmp_path, seed):
             assert offsets(prefix) == sorted(itertools.chain(*files))
         kept = sorted(itertools.chain(*files))
         first = min((i for i in kept if hours[i] >= hour), default=end)
-        assert offsets(prefix, "-o", at(hour)) == [i for i in kept if i >= first]
+        done = krc("read", "-d", prefix, "-f", "%o\n", "-o", at(hour), status=None)
+        may_be_short = any(hours[i] >= hour for i in {*range(end)} - {*kept})
+        assert done.returncode in (0, 3 * may_be_short), done.stderr
+        assert [*map(int, done.stdout.split())] == [i for i in kept if i >= first]
     prune(prefix, 99)
     assert len([name for name in prefix.names(own=True) if "/commits/" in name]) == 2
 
@@ -264,7 +268,8 @@ def test_a_writer_that_is_suspended_until_its_number_is_free(minio, proxy, hourl
         grow(hourly, prefix, [20, 30, 80, 90, 100])
         prune(prefix, 8)
         first.release()
-        assert first.run.wait(60) == 0 or "has taken over" in first.run.stderr.read()
+        said = "" if first.run.wait(60) == 0 else first.run.stderr.read()
+        assert not said or "has taken over" in said or "already continues at 100" in said
         assert prefix.offsets() == offsets(prefix) == [*range(80, 100)]
     assert n > 10
 
