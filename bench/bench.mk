@@ -147,6 +147,10 @@ bench-size: $(BUILD)/readme/plain $(BUILD)/readme/reader $(BROKERS)/$(NEWEST)/cl
 bench-compacted: $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes judges ## the memory of krc compare for ten million keys
 	@BUILD=$(BUILD) BROKERS=$(BROKERS) $(JUDGES)/bin/python -B bench/compacted.py $(BENCH_OUT)
 
+.PHONY: bench-fields
+bench-fields: $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes judges ## --where and --columns, beside kcat and jq
+	@BUILD=$(BUILD) BROKERS=$(BROKERS) $(JUDGES)/bin/python -B bench/fields.py $(BENCH_OUT)
+
 .PHONY: bench-unread
 bench-unread: $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes judges ## a migration with ten million unread records
 	@BUILD=$(BUILD) BROKERS=$(BROKERS) $(JUDGES)/bin/python -B bench/unread.py $(BENCH_OUT)

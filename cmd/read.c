@@ -389,13 +389,13 @@ static int begin_output(struct reading *r, krc_error *error)
     r->out = krc_text_new();
     if (r->out == NULL)
         return cmd_error(error, KRC_E_NOMEM, "out of memory");
-    int rc = krc_text_begin_decoding(r->out, r->krc, error);
-    r->decodes = rc == 1;
+    int rc = krc_text_begin(r->out, r->krc, r->options->columns, error);
+    r->decodes = rc >= 0 && (rc & KRC_TEXT_DECODES) != 0;
+    r->selects = rc >= 0 && (rc & KRC_TEXT_SELECTS) != 0;
     if (r->decodes && r->options->output == READ_DIGEST)
         rc = cmd_error(error, KRC_E_INVALID, "--digest and --decode exclude each other");
-    if (rc >= 0)
-        rc = krc_selection_new(&r->selection, r->options->source.config, error);
-    if (rc >= 0 && r->options->output == READ_CSV)
+    r->decodes |= r->options->columns != NULL;
+    if (rc >= 0 && r->options->output == READ_CSV && r->options->columns == NULL)
         rc = krc_text_add(r->out, KRC_CSV_HEADER, strlen(KRC_CSV_HEADER), error);
     r->watches_for_binary = read_shows_bytes_on_terminal(r->options);
     r->watches_for_late =
@@ -501,7 +501,7 @@ int read_all(void *arg)
         rc = read_records(&r, &error);
     if (rc == KRC_OK) {
         rc = end(&r, &error);
-        krc_text_report_decoding(r.out);
+        krc_text_report(r.out);
         report_events(&r);
     }
     if (rc == KRC_OK && !cmd_output_was_closed())
@@ -518,6 +518,5 @@ int read_all(void *arg)
     for (size_t i = 0; r.tallies != NULL && i < r.count; i++)
         read_latest_free(&r.tallies[i].latest);
     free(r.tallies);
-    krc_selection_free(r.selection);
     return status;
 }

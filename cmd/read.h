@@ -23,7 +23,7 @@ struct read_options {
     /* The record format, for READ_DELIMITED and READ_FORMAT. */
     struct cmd_format format;
     /* The flags' values as the user typed them, or NULL for a flag that is not given. */
-    const char *format_text, *delimiter, *key_delimiter;
+    const char *format_text, *delimiter, *key_delimiter, *columns;
     bool counts; /* --count, which replaces any other output of records */
     enum krc_json_encoding encoding;
     bool has_short_json; /* -J, as kcat spells it */
@@ -47,8 +47,6 @@ struct read_tally {
 struct reading {
     const struct read_options *options;
     krc *krc;
-    /* The record filter, or NULL to print all records. */
-    struct krc_selection *selection;
     krc_text *out; /* not yet written to stdout */
     struct krc_replay_partition *parts;
     struct krc_partition_map indexes; /* partition -> its index in `parts` */
@@ -60,7 +58,7 @@ struct reading {
     size_t count;
     size_t at;    /* the partition of the last batch */
     int64_t left; /* records until -c is reached */
-    bool commits, decodes;
+    bool commits, selects, decodes;
     /* Values are printed unescaped to a terminal, and no binary value has been seen yet. */
     bool watches_for_binary;
     /* The range starts or ends at a time, and no late record was reported yet. */

@@ -52,6 +52,9 @@ static const struct cmd_flag flags[] = {
      .set = cmd_set_choice, AT(encoding), .least = KRC_JSON_BASE64},
     {0, "csv", NULL, "print CSV with a header, for spreadsheets", .set = set_output,
      .least = READ_CSV},
+    {0, "columns", "PATH,...",
+     "give --csv a column for each of these fields, such as offset,key.id,value.user.name",
+     .set = cmd_set_text, AT(columns), .repeat = CMD_REPEAT_REFUSED},
     {0, "count", NULL, "print only the number of records; exit as with -e, and commit nothing",
      .set = cmd_set_true, AT(counts)},
     {'f', "format", "FORMAT",
@@ -167,6 +170,8 @@ static int check_output(struct read_options *options)
         return CMD_USAGE;
     if (options->encoding != KRC_JSON_TEXT && options->output != READ_JSON)
         return cmd_usage("read: --encoding needs --json");
+    if (options->columns != NULL && options->output != READ_CSV)
+        return cmd_usage("read: --columns needs --csv");
     if (options->shows_offsets && (options->counts || options->output == READ_CSV))
         return cmd_usage("read: -O would add other lines to --csv or --count: use krc topics");
     if (!options->counts)
@@ -176,6 +181,7 @@ static int check_output(struct read_options *options)
     if (options->joins || options->commits)
         return cmd_usage("read: --count commits no offsets: leave out --commit and --join");
     options->output = READ_COUNT;
+    options->columns = NULL;
     return CMD_DONE;
 }
 

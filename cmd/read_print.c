@@ -100,6 +100,14 @@ static int format_record(struct reading *r, const struct krc_batch_info *batch,
 }
 
 /* A failure ends the reading before this record, as -c does, so the printed ones are committed. */
+static int stop_before_record(struct reading *r, const krc_error *error)
+{
+    cmd_fail_in_time(&r->options->source, r->gave_up, error);
+    r->failed = true;
+    r->left = 0;
+    return 0;
+}
+
 static bool decode(struct reading *r, const struct krc_batch_info *info, struct krc_record *record)
 {
     const struct read_options *options = r->options;
@@ -110,12 +118,11 @@ static bool decode(struct reading *r, const struct krc_batch_info *info, struct 
         record->key = (struct krc_bytes){0};
     if (has_format && !cmd_format_uses(&options->format, "sSR"))
         record->value = (struct krc_bytes){0};
-    if (krc_text_decode(r->out, info, record, &error) == KRC_OK)
-        return true;
-    cmd_fail_in_time(&r->options->source, r->gave_up, &error);
-    r->failed = true;
-    r->left = 0;
-    return false;
+    int rc = options->columns != NULL
+                 ? krc_text_find_columns(r->out, info, record,
+                                         r->selects && !options->latest_per_key, &error)
+                 : krc_text_decode(r->out, info, record, &error);
+    return rc == KRC_OK || stop_before_record(r, &error);
 }
 
 /* 1: printed; 0: the output ends before this record.  The decoded text of one batch may be very
@@ -137,7 +144,9 @@ static inline int print_record(struct reading *r, const struct krc_batch_info *i
 static int take_record(struct reading *r, const struct krc_batch_info *info,
                        struct krc_record *record, krc_error *error)
 {
-    bool is_selected = r->selection == NULL || krc_is_selected(r->selection, record);
+    int is_selected = r->selects ? krc_text_select(r->out, info, record, error) : 1;
+    if (is_selected < 0)
+        return stop_before_record(r, error);
     if (is_selected && !r->options->latest_per_key)
         return print_record(r, info, record, error);
     struct read_tally *tally = &r->tallies[r->at];

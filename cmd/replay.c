@@ -338,9 +338,9 @@ static const struct cmd_flag flags[] = {
      "write each record into DIR/TOPIC/dt=YYYY-MM-DD/hour=HH/ of its own timestamp (UTC)",
      .set = cmd_set_property, AT(source.config), .property = "partition.by",
      .repeat = CMD_REPEAT_REFUSED},
-    {0, "time-field", "value.NAME...",
-     "choose the directory of --partition-by by a time in the decoded value, or in the value as "
-     "JSON",
+    {0, "time-field", "PATH,...",
+     "choose the directory of --partition-by by the first of these fields that has a time, such "
+     "as value.after.sold_at,value.source.ts_ms",
      .set = cmd_set_property, AT(source.config), .property = "partition.time.field",
      .repeat = CMD_REPEAT_REFUSED},
     {0, "rotate", "1GiB|1h",

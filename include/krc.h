@@ -1115,8 +1115,9 @@ KRC_API int krc_group_metadata(krc *krc, struct krc_group_metadata *metadata,
 typedef void krc_log_fn(void *arg, enum krc_level level, const char *line);
 
 /*
- * Sets a function that receives a line for each event of a consumer or a replay, and for each error
- * of krc_read or krc_poll, as soon as it occurs.  The events and errors are also reported as usual.
+ * Sets a function that receives a line for each event of a consumer or a replay, except for
+ * KRC_EVENT_CAUGHT_UP, and for each error of krc_read or krc_poll, as soon as it occurs.  The events
+ * and errors are also reported as usual.
  * Without such a function, some lines go to standard error; see krc_read and krc_event_next.
  */
 KRC_API void krc_config_set_log(krc_config *config, krc_log_fn *log, void *arg);

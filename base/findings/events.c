@@ -26,6 +26,7 @@ static enum krc_found found_of_note(const struct krc_event *event)
         return KRC_FOUND_NULL_FIELDS;
     case KRC_KIND_FIELDS_DROPPED:
     case KRC_KIND_DELIMITER_IN_VALUE:
+    case KRC_KIND_NO_TIME:
         return KRC_FOUND_VALUES_WRONG;
     case KRC_KIND_COLUMNS_CHANGED:
         return KRC_FOUND_COLUMNS_CHANGED;
@@ -59,7 +60,6 @@ static enum krc_found found_of_note(const struct krc_event *event)
     case KRC_KIND_UNUSABLE_SCHEMA:
     case KRC_KIND_SCHEMA_WARNING:
     case KRC_KIND_LIKELY_BUG:
-    case KRC_KIND_NO_TIME:
     case KRC_KIND_NOT_AS_ASKED:
         break;
     }

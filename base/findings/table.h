@@ -116,13 +116,14 @@
       "accept what remains, start at the beginning. For regular exports, continue one replay.") \
     X(NULL_FIELDS, "null-fields", INCOMPLETE, \
       "A key or value could not be decoded, or a field did not fit its column. The output " \
-      "contains the original bytes instead.", \
+      "contains the original bytes instead; --columns has empty cells, and --where selects nothing.", \
       "Select the records in which value_error or key_error is set (in JSON lines, valueError or " \
       "keyError). It says what went wrong.") \
     X(VALUES_WRONG, "values-wrong", INCOMPLETE, \
       "The output does not show some records as they are: their schema is missing some of their " \
-      "fields, or a raw value contains the delimiter.", \
-      "Use the current schema or another format, and write those records to a new output.") \
+      "fields, a raw value contains the delimiter, or --time-field finds no time in them.", \
+      "Use the current schema, another format or another path, and write those records to a new " \
+      "output.") \
     X(PARTITION_MISSING, "partition-missing", INCOMPLETE, \
       "A log directory or a backup is missing a partition that its own metadata lists, or " \
       "the -t of a prune or a repair selects nothing.", \

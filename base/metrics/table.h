@@ -95,8 +95,8 @@ enum krc_stat_kind { KRC_KIND_COUNTER, KRC_KIND_SUM, KRC_KIND_GAUGE, KRC_KIND_AG
     X(NULL_FIELDS, COUNTER, "krc_partition_null_fields_total", "",                                 \
       "Keys and values that could not be decoded, and fields that did not fit their columns.")     \
     X(WRONG_VALUES, COUNTER, "krc_partition_wrong_values_total", "",                               \
-      "Keys and values that were written without some of their fields, and raw values that "       \
-      "contain the delimiter.")                                                                    \
+      "Keys and values that were written without some of their fields, raw values that "           \
+      "contain the delimiter, and records in which the time field finds no time.")                 \
     X(HEALTH, GAUGE, "krc_sink_health", "",                                                        \
       "Of a following replay: 0 it writes, 1 it waits for a fault to pass, 2 it has failed.")      \
     X(DURABLE_TIME, GAUGE, "krc_sink_commit_timestamp_seconds", "seconds",                         \

@@ -23,7 +23,8 @@ static int add_term(void *target, const struct cmd_flag *flag, const char *typed
 }
 
 const struct cmd_flag cmd_filter_flags[] = {
-    {0, "key", "KEY", "select records with exactly this key; repeat it to accept several keys",
+    {0, "key", "KEY",
+     "select records with exactly this key, as bytes or decoded; repeat it to accept several keys",
      .set = add_term},
     {0, "header", "NAME[=VALUE]",
      "select records that have this header; repeat it to require several headers, or to accept "
@@ -32,6 +33,10 @@ const struct cmd_flag cmd_filter_flags[] = {
     {0, "grep", "TEXT",
      "select records whose value contains these bytes, before any decoding; repeat it to accept "
      "any of several texts",
+     .set = add_term},
+    {0, "where", "PATH=TEXT",
+     "select records whose field, such as value.user.id, equals the text, or with != does not; "
+     "repeat it to require several conditions",
      .set = add_term},
     {0},
 };
@@ -56,38 +61,6 @@ static bool is_number(const char *term)
     return len > 0 && strspn(term, "-.0123456789") == len;
 }
 
-/* Writes the bytes of a decimal key as %XX; false unless the type is one integer. */
-static bool encode_key(const char *type, const char *key, char escaped[25])
-{
-    static const char integers[] = "bhiqBHIQ";
-    const char *letter = type + strspn(type, "<>"), *found = strchr(integers, *letter);
-    if (found == NULL || strlen(letter) != 1 || !is_number(key))
-        return false;
-    size_t size = (size_t)1 << (found - integers) % 4;
-    unsigned long long bits = strtoull(key, NULL, 10);
-    for (size_t i = 0; i < size; i++)
-        snprintf(escaped + 3 * i, 4, "%%%02X",
-                 (uint8_t)(bits >> 8 * (*type == '<' ? i : size - 1 - i)));
-    return true;
-}
-
-static void explain_key(const char *type, const char *key)
-{
-    static const char advice[] = "--key compares the bytes before --decode; to select by the "
-                                 "decoded key, pipe krc read -J into jq 'select(.key == ...)'";
-    char escaped[25];
-    if (encode_key(type, key, escaped))
-        cmd_say("warning: --key compares the bytes before --decode, so it does not find the number "
-                "%.*s; use -X record.filter=key=%s",
-                (int)strcspn(key, "&"), key, escaped);
-    else if (key[0] == '%' && strncmp(key, "%22", 3) != 0) /* it is given as bytes */
-        return;
-    else if (strcmp(type, "uuid") == 0) /* it may be stored as text, and then it is found */
-        CMD_FIND(NOTE, KRC_NOWHERE, "%s", advice);
-    else
-        CMD_FIND(WARNING, KRC_NOWHERE, "%s", advice);
-}
-
 static void explain_order(const struct cmd_offset_spec *from, bool has_key)
 {
     CMD_FIND(NOTE, KRC_NOWHERE,
@@ -104,13 +77,11 @@ void cmd_explain_filters(const krc_config *config, const struct cmd_offset_spec 
     const char *key = first_term(filter, "key="), *text = first_term(filter, "grep=");
     if (filter != NULL && (from->kind == CMD_TAIL || from->kind == CMD_BEFORE_END))
         explain_order(from, key != NULL);
-    if (key != NULL && is_binary(krc_config_get(config, "decode.key")))
-        explain_key(krc_config_get(config, "decode.key"), key);
     if (text != NULL && is_binary(krc_config_get(config, "decode.value")) &&
         (is_number(text) || strstr(text, "%22") != NULL))
         CMD_FIND(NOTE, KRC_NOWHERE,
                  "--grep searches the bytes before --decode, so it finds no "
-                 "numbers or names of fields; for those, pipe krc read into grep or jq");
+                 "numbers or names of fields; for those, use --where");
 }
 
 /* What to do about a term of record.filter, in which %3D is = and %5C a backslash; NULL: nothing. */
@@ -128,6 +99,8 @@ static const char *cure_for_term(const char *term)
         {"header=*:*", "--header takes NAME=VALUE"},
         {"key=*[*?^$]*", "--key takes a whole key, not a pattern; pipe krc read -K ' ' into grep"},
         {"key=*[,|]*", "--key takes one key; repeat it for several"},
+        {"where=*%3D%22*%22", "--where takes a text without quotes"},
+        {"where=*%3D*[*|,]*", "--where takes one whole text, not a pattern or a list"},
         {"grep=*[*|^]*", no_regex},
         {"grep=*$", no_regex},
         {"grep=*[[]?-?]*", no_regex},

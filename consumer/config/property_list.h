@@ -323,9 +323,9 @@ enum {
         partition_by, "none day hour", \
         "Makes a replay write each record into a directory for the day or hour of its " \
         "timestamp (--partition-by)."), \
-    P_KEPT(P_REPLAYS, "partition.time.field", "value.NAME.NAME...", "", \
-        "With partition.by, the field of the value whose time chooses a record's directory, in " \
-        "place of the record's timestamp (--time-field)."), \
+    P_KEPT(P_REPLAYS, "partition.time.field", "PATH,...", "", \
+        "With partition.by, the fields whose time chooses a record's directory, in place of the " \
+        "record's timestamp (--time-field). The first one with a time decides."), \
     P_FLAG(P_GROUPS, "rebalance.sets", "false", reports_sets, \
         "Gives a member one event per set of assigned, revoked or lost partitions, instead of " \
         "one event per partition."), \
@@ -340,9 +340,9 @@ enum {
         "The maximum delay before krc reconnects to a broker."), \
     P_MS(P_NETWORK, "reconnect.backoff.ms", "50", reconnect_backoff_ms, 0, INT64_MAX, \
         "The initial delay before krc reconnects to a broker. It doubles with each failure."), \
-    P_KEPT(P_READING, "record.filter", "key=K&header=N=V&grep=T", "", \
-        "Selects the records that krc read and replays output (--key, --header, --grep). %XX " \
-        "stands for any byte. krc_next still returns all records."), \
+    P_KEPT(P_READING, "record.filter", "key=K&header=N=V&grep=T&where=PATH=T", "", \
+        "Selects the records that krc read and replays output (--key, --header, --grep, " \
+        "--where). %XX stands for any byte. krc_next still returns all records."), \
     P_MS(P_NETWORK, "request.timeout.ms", "30000", request_timeout_ms, 0, INT32_MAX, \
         "A request fails, and its connection is closed, if nothing arrives for this long. A " \
         "response that keeps arriving at 64 kbit/s or more may take longer."), \

@@ -49,7 +49,7 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
     at the beginning.  MismatchError: the range contradicts the output.  A file's "isolation.level"
     and "auto.offset.reset" do not apply, and its "group.id" only names the output's offsets.
     With `new_schema`, it continues although a schema file has changed.  `time_field`, such as
-    "value.event.time", chooses the directory of `partition_by` in place of the record's timestamp.
+    "value.at,value.sent_at", chooses the directory of `partition_by` in place of the record's timestamp.
     krc_replay_options in krc.h has the rest.
     """
     if not topics:

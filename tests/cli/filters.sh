@@ -53,7 +53,7 @@ same 'all names of headers must be there' '' "$(cat "$dir/out")"
 with 0 replay --to "$dir/to" -X 'record.filter=key=k3&key=%6b31' --key k3 --key 'a&b=%'
 with 1 replay --to "$dir/to"
 same 'other filters' "krc: $dir/to was started with filter \"key=a%26b%3D%25&key=k3&key=k31\", \
-and this run has \"none\": change --key, --header and --grep, or use another target" \
+and this run has \"none\": change --key, --header, --grep and --where, or use another target" \
     "$(grep 'was started' "$dir/err")"
 
 # ---- -c counts what is selected

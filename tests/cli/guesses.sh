@@ -65,8 +65,7 @@ for format in json jsonl parquet '{{.Value}}' csv; do
     same "-f $format consumes nothing" '' "$(cat "$dir/out" "$dir/never.db" 2>/dev/null)"
 done
 said 'use --csv'
-run 0 read $logs -t keyed --decode key=q --key 14 -q
-expect 0 14 '' read $logs -t keyed --decode key=q -X "$(sed 's/.* -X //' "$dir/err")" -f %k -q
+expect 0 14 '' read $logs -t keyed --decode key=q --key 14 -f %k -q
 run 2 replay -b "$address" --to "$dir/all" --all-topics
 said "use -t '^.*'"
 run 0 replay -b "$address" --to "$dir/all" -t '^.*'

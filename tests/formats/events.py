@@ -1,4 +1,4 @@
-"""Events whose times are late, random or missing, and DuckDB as the judge of their directories."""
+"""Events whose times are late, random or null, and DuckDB as the judge of their directories."""
 
 import json
 
@@ -21,8 +21,9 @@ def assert_each_once_in_its_hour(directories, count):
     files = [str(file) for directory in directories for file in directory.rglob("*.parquet")]
     rows = duckdb.connect(config={"autoinstall_known_extensions": False}).execute(
         """SELECT (decode(value)->>'id')::INT AS id,
-                  date_trunc('hour', epoch_ms((decode(value)->>'$.event.time')::BIGINT))
-                  IS NOT DISTINCT FROM dt + to_hours(hour)
+                  date_trunc('hour', coalesce(epoch_ms((decode(value)->>'$.event.time')::BIGINT),
+                                              make_timestamp(epoch_us(timestamp))))
+                  = dt + to_hours(hour)
            FROM read_parquet(?, hive_types = {'dt': DATE, 'hour': INT}) ORDER BY id""",
         [files],
     )

@@ -4,6 +4,7 @@ import contextlib
 import json
 import os
 import random
+import re
 import resource
 import signal
 import sqlite3
@@ -13,16 +14,21 @@ from datetime import UTC, datetime, timedelta, timezone
 from decimal import Decimal
 
 import krc as package
+import pandas
+import polars
 import pytest
 from events import BY_FIELD, assert_each_once_in_its_hour, events
 from judges import connect
-from logs import KRC, TIME, Record, contents, krc, write_log
+from logs import BUILD, KRC, TIME, Record, contents, krc, write_log
+from processes import wait_until
+from scripted import Scripted
 from test_debezium import write_rows
 from topics import array, decimal_type, enveloped, field, logical, of_debezium, record
 
 SEED = int(os.environ.get("SEED", "1"))
 SECONDS, HOUR, DAY = TIME // 1000, "2023-11-14 22", "2023-11-14 00"
 DAYS = SECONDS // 86400
+OWN = "1970-01-01 00"  # the hour of the records' timestamps in assert_hours
 
 
 def hours_in(out):
@@ -44,7 +50,8 @@ def assert_hours(work, cases, *flags, path="value.t"):
     by_field = "--partition-by=hour", "--time-field", path
     done = krc("replay", "-q", "-d", logs, "--to", out, *by_field, *flags, status=None)
     said = done.stderr.decode()
-    assert done.returncode == (3 if "cannot decode" in said or "have null" in said else 0), said
+    has_fault = "cannot decode" in said or "have null" in said or None in dict(cases).values()
+    assert done.returncode == 3 * has_fault, said
     assert list(zip([value for value, _ in cases], hours_in(out), strict=True)) == cases
     return said
 
@@ -81,11 +88,23 @@ FIELDS = {
     "1700000000x": None,
     '"1700000000000"': HOUR,
     '"00000001700000000"': HOUR,
-    '"20231114"': None,
+    '"20231114"': DAY,
+    "20231114221320": HOUR,
+    '"20231114221320123"': HOUR,
+    "20231314221320": "2611-02-08 17",
+    '"1700000000.648"': HOUR,
+    '"2023-11-14 22:13:20,157"': HOUR,
+    '"2023/11/14 22:13:20"': HOUR,
+    '"2023/11-14"': None,
+    '"20231114T221320Z"': HOUR,
+    '"20231114T2313+0100"': HOUR,
+    '"2023-11-14T23:13:20+01:00[Europe/Paris]"': HOUR,
+    '"2023-11-14T23:13:20[Europe/Paris]"': None,
+    '"2023-11-14Z"': DAY,
     '"2023-11-14"': DAY,
     '"2023-11-14T22:13"': HOUR,
     '"2023-11-14 22:59:59.999999999"': HOUR,
-    '"2023-11-14T22:13:20.0123456789Z"': None,
+    '"2023-11-14T22:13:20.0123456789Z"': HOUR,
     '"2023-11-15T07:13:20\\u002b09:00"': HOUR,
     '"2023-11-14T19:13:20-0300"': HOUR,
     '"2023-11-14 22:13:20+00"': HOUR,
@@ -99,7 +118,7 @@ FIELDS = {
     '"2023-11-14\\u0000"': None,
     '"now"': None,
     '""': None,
-    "null": None,
+    "null": OWN,
     "true": None,
     "[1700000000]": None,
     '{"t":1700000000}': None,
@@ -121,11 +140,10 @@ DOCUMENTS = {
 @pytest.mark.parametrize("decode", ["key=string", "value=bytes", "value=json", "value=string"])
 def test_what_json_means(tmp_path, decode):
     texts = {f'{{"t":{text}}}': hour for text, hour in FIELDS.items()} | DOCUMENTS
-    cases = [(None, None), *((text.encode(), hour) for text, hour in texts.items())]
+    cases = [(None, OWN), *((text.encode(), hour) for text, hour in texts.items())]
     said = assert_hours(tmp_path, cases, "--format=parquet", "--decode", decode)
-    count = list(texts.values()).count(None)
-    assert said.count("no usable time") == 1
-    assert f"{count} records have no usable time in value.t, first at offset 1 of t-0" in said
+    counts = re.findall(r"(\d+) records have no (?:field|usable time in) value.t, first at", said)
+    assert len(counts) == 2 and sum(map(int, counts)) == list(texts.values()).count(None)
 
 
 def random_json(rng, depth=0):
@@ -181,7 +199,7 @@ def test_avro(topic, check, has_connect_types):
         (of_debezium("int", "Date"), DAYS, DAY),
         (of_debezium("long", "MicroTimestamp"), TIME, "1970-01-20 16"),
         (of_debezium("long", "MicroTime"), SECONDS, None),
-        (["null", "long"], None, None),
+        (["null", "long"], None, OWN),
         (["null", "string", "long"], TIME, HOUR),
         (array("long"), [TIME], None),
     ]
@@ -192,7 +210,7 @@ def test_avro(topic, check, has_connect_types):
     ]
     truncated = cases[0][0][:-1], None
     said = check([*cases, truncated], f"-Xdecode.connect.types={has_connect_types}")
-    assert "10 records have no usable time" in said
+    assert "9 records have no usable time" in said
 
 
 def test_paths_through_avro(topic, check):
@@ -201,6 +219,9 @@ def test_paths_through_avro(topic, check):
     map = topic.avro(record("R", a={"type": "map", "values": "long"}))({"a": {"t": TIME, "u": 1}})
     assert check([(union, HOUR), (map, HOUR)], path="value.a.t") == ""
     check([(union, HOUR), (map, None)], path="value.a.Inner.t")
+    either = ["string", of_debezium("int", "Date")]
+    nested = topic.avro(record("R", a={"type": "map", "values": array(either)}))
+    check([(nested({"a": {"x.y": ["", DAYS]}}), DAY)], path='value.a["x.y"][1]')
 
 
 def test_protobuf(topic, check):
@@ -235,7 +256,7 @@ def test_json_with_a_schema(topic):
     cases = [
         (write({"t": DAYS}), DAY),
         (write({"t": "2023-11-14"}), DAY),
-        (write({"t": None}), None),
+        (write({"t": None}), OWN),
         (topic.json({"properties": {"other": date}})({"t": TIME}), HOUR),
         (enveloped(t=({"type": "int32", "name": "io.debezium.time.Date"}, DAYS)), DAY),
         (enveloped(t=(decimal | {"parameters": {"scale": "3"}}, unscaled)), HOUR),
@@ -286,7 +307,10 @@ def test_the_output_remembers_its_field(tmp_path):
         ["plain", "--time-field=value.t"],
     ):
         assert b"change --time-field" in krc(*replay, tmp_path / out, *flags, status=1).stderr
-    krc(*replay, tmp_path / "field", "-Xpartition.time.field=value.t")
+    krc(*replay, tmp_path / "field", "-Xpartition.time.field=value.t", "--until=1")
+    krc(*replay, tmp_path / "field", '--time-field=value.u,value["t"]')
+    for paths in "value.t", "value.t,value.u":
+        krc(*replay, tmp_path / "field", "--time-field", paths, status=1)
     assert hours_in(tmp_path / "field") == [HOUR] * 2
     # Release 0.9.0 refuses this rotation, and finds the files by partition.by.
     with contextlib.closing(sqlite3.connect(tmp_path / "field/krc.db")) as store:
@@ -294,10 +318,85 @@ def test_the_output_remembers_its_field(tmp_path):
     assert (settings["rotation"], settings["partition.by"]) == ("none by value.t", "hour")
 
 
+def test_the_first_path_with_a_time_decides(tmp_path):
+    def value(**fields):
+        return json.dumps(fields).encode()
+
+    cases = [(value(a=TIME, b="2023-11-14"), HOUR), (value(a="?", b="2023-11-14"), DAY)]
+    cases += [(value(a=None, b=None), OWN), (None, OWN)]
+    assert assert_hours(tmp_path, cases, path="value.a,value.b") == ""
+    cases += [(value(), OWN), (b"?", OWN)]
+    assert assert_hours(tmp_path, cases, path="value.a, value.b,timestamp") == ""
+    replay = "replay", "-d", tmp_path / "logs", "--to", tmp_path / "noted", "--partition-by=day"
+    assert b"2 records have no" in krc(*replay, "--time-field=value.a,value.b,timestamp").stderr
+
+
+def test_keys_and_headers_have_times_too(tmp_path):
+    records = [Record(None, b'{"t":%d}' % TIME, 0), Record(b"", None, 0, [(b"t", b"2023-11-14")])]
+    logs, out = write_log(tmp_path / "logs", records), tmp_path / "out"
+    krc("replay", "-d", logs, "--to", out, "--partition-by=hour", "--time-field=key.t,headers.t")
+    assert hours_in(out) == [HOUR, DAY]
+
+
+def test_a_misspelt_path_is_refused(tmp_path):
+    values = [b"{}"] * 3000 + [enveloped(t=({"type": "int64"}, TIME))]
+    logs, out = write_log(tmp_path / "logs", [*map(Record, values)]), tmp_path / "out"
+    replay = "replay", "-d", logs, "--to", out, "--partition-by=day", "--rotate=1KB", "--time-field"
+    assert b"value.payload" in krc(*replay, "value.t", "-o3000", status=2).stderr
+    assert b"spelling" in krc(*replay, "value.tiem,timestamp", status=2).stderr
+    assert not out.exists()
+    krc(*replay, "value.payload.t,timestamp")  # only the newest record has it
+
+
+def test_a_follower_warns_again_at_each_tenfold_count(tmp_path):
+    said, out = tmp_path / "said", tmp_path / "out"
+    with Scripted(BUILD / "tests/backup/cluster") as brokers, said.open("w") as file:
+        brokers.tell("create t 1")
+        brokers.tell("produce t 0 0", TIME, "k", f'{{"event":{{"time":{TIME}}}}}')
+        source = "-b", brokers.address, "-t", "t", "-Xcommit.max.delay.ms=50"
+        words = KRC, "replay", "-q", *source, "--follow", "--to", out, *BY_FIELD
+        with subprocess.Popen(words, stderr=file) as run:
+            try:
+                total = 1
+                for more, warnings in (0, 0), (1, 1), (8, 1), (1, 2):
+                    for _ in range(more):
+                        brokers.tell("produce t 0 0", TIME, "k {}")
+                    total += more
+                    wait_until("a commit", lambda total=total: count_lines(out) == total)
+                    assert said.read_text().count("so far") == warnings
+            finally:
+                run.terminate()
+
+
+def count_lines(out):
+    return sum(len(file.read_bytes().splitlines()) for file in out.glob("t/*/*/[!.]*.jsonl"))
+
+
+def test_the_recipe_for_debezium(tmp_path):
+    def change(op, before, after, name="sold_at"):
+        rows = [None if days is None else {name: days * 86400 * 10**6} for days in (before, after)]
+        return json.dumps({"op": op, "before": rows[0], "after": rows[1], "source": source}).encode()
+
+    source = {"ts_ms": TIME}
+    values = [change("r", None, DAYS - 9), change("c", None, DAYS - 1), change("d", DAYS - 2, None)]
+    values += [change("d", 0, None), None, change("c", None, DAYS - 3, name="paid_at")]
+    logs, out = write_log(tmp_path / "logs", [*map(Record, values)]), tmp_path / "out"
+    replay = "replay", "-qd", logs, "--to", out, "--format=parquet", "--partition-by=day"
+    paths = "value.after.sold_at,value.before.sold_at,{}value.source.ts_ms"
+    krc(*replay, "--time-field", paths.format(""), "--until=5")
+    assert not krc(*replay, "--time-field", paths.format("value.after.paid_at,")).stderr
+    wanted = [f"2023-11-{day:02}" for day in (5, 13, 12, 14, 14, 11)]
+    rows = connect().sql(f"""SELECT dt FROM '{out}/t/*/*.parquet' ORDER BY "offset" """).fetchall()
+    by_pandas = pandas.read_parquet(out / "t").sort_values("offset")["dt"]
+    by_polars = polars.read_parquet(out / "t").sort("offset")["dt"]
+    for days in [day for (day,) in rows], by_pandas, by_polars:
+        assert [*map(str, days)] == wanted
+
+
 def test_invalid_options_create_nothing(tmp_path):
     replay = "replay", "-d", write_log(tmp_path / "logs", [Record(b"")]), "--to", tmp_path / "out"
     assert b"add --partition-by" in krc(*replay, "--time-field=value.t", status=2).stderr
-    for path in "t", "key.t", "values.t", "value.", "value..t", "value" + ".t" * 98:
+    for path in "t", "offset", "timestamp,value.t", "value.", "value..t", "value" + ".t" * 98:
         krc(*replay, "--partition-by=day", "--time-field", path, status=2)
     assert not (tmp_path / "out").exists()
 
@@ -305,7 +404,8 @@ def test_invalid_options_create_nothing(tmp_path):
 def test_python(tmp_path):
     logs, seen = write_log(tmp_path / "logs", [Record(b'{"t":1700000000}'), Record(b"{}")]), []
     options = {"partition_by": "hour", "time_field": "value.t", "on_event": seen.append}
-    package.replay({"log.dirs": str(logs)}, "t", to=tmp_path / "out", **options)
+    with pytest.raises(package.errors.IncompleteError, match="has no field value.t"):
+        package.replay({"log.dirs": str(logs)}, "t", to=tmp_path / "out", **options)
     assert hours_in(tmp_path / "out") == [HOUR, None]
     assert [event.kind for event in seen].count(package.Kind.NO_TIME) == 1
 

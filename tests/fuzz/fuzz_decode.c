@@ -7,7 +7,7 @@
  */
 #include "base/calendar.h"
 #include "base/json.h"
-#include "output/decode/decoder.h"
+#include "output/decode/field_finder.h"
 #include "output/encoders/json.h"
 #include "base/http.h"
 #include "tests/fuzz/fuzz.h"
@@ -57,16 +57,26 @@ static struct krc_bytes headers_of(struct krc_cursor *in)
     return (struct krc_bytes){headers.data, headers.len};
 }
 
-static void find_times(struct krc_field_decoder *decoder, const struct krc_topic_partition *place,
-                       const struct krc_record *record)
+static void find_fields(struct krc_field_decoder *decoder, const struct krc_topic_partition *place,
+                        const struct krc_record *record, bool reads_times)
 {
-    const struct krc_bytes path[] = {krc_bytes_of("a"), krc_bytes_of("a"), {0}};
+    static const char *const lists[] = {"value.a.a", "value,value.a,value.a[1],value.b.a"};
     krc_error error;
-    int64_t time_ms;
-    for (size_t i = 0; i < COUNT(path); i++)
-        if (fuzz_succeeded(krc_find_time(decoder, path + i, place, record, &time_ms, &error),
-                           &error))
-            must(time_ms >= -1 && time_ms / 86400000 <= KRC_LAST_DAY);
+    for (size_t i = 0; i < COUNT(lists); i++) {
+        struct krc_paths paths = {.reads_times = reads_times};
+        struct krc_field_finder finder;
+        struct krc_bytes text;
+        uint8_t indexes[KRC_PATHS_MAX];
+        must(krc_paths_take_list(&paths, lists[i], "", indexes, NULL) > 0);
+        krc_finder_open(&finder, &paths, decoder);
+        krc_finder_move(&finder, place, record);
+        for (int k = 0;
+             k < paths.count && fuzz_succeeded(krc_finder_find(&finder, k, &error), &error); k++)
+            must(reads_times ? finder.hits[k].time_ms / 86400000 <= KRC_LAST_DAY
+                             : krc_finder_text(&finder, k, &text, NULL) >= 0);
+        krc_finder_close(&finder);
+        krc_paths_free(&paths);
+    }
 }
 
 static void decode(struct krc_field_decoder *decoder, struct krc_bytes value,
@@ -77,7 +87,8 @@ static void decode(struct krc_field_decoder *decoder, struct krc_bytes value,
     struct krc_topic_partition place = {.topic = "t"};
     struct krc_record record = {.value = value, .headers = headers};
     krc_error error;
-    find_times(decoder, &place, &record);
+    find_fields(decoder, &place, &record, true);
+    find_fields(decoder, &place, &record, false);
     if (!fuzz_succeeded(krc_decode_to_json(decoder, &place, &record, &decoded, &error), &error))
         return;
     line.len = copy.len = 0;

@@ -32,6 +32,12 @@ def assert_each_once_in_its_day(directory, name):
     assert days == [f"2023-11-{14 - offset % 3}" for offset in WITH_TIMES]
 
 
+def continue_replay(to, sample, name):
+    """Some records have a renamed field, unless the release has written them all."""
+    done = krc("replay", "--to", to, *flags(sample, name), status=None)
+    assert done.returncode == 3 * (b"no field value.at" in done.stderr), done.stderr
+
+
 def visible(files):
     return {name: data for name, data in files.items() if not re.search(r"(^|/)[._]|\.tmp$", name)}
 
@@ -41,7 +47,7 @@ def test_killed_on_disk(sample, name):
     to = sample / name
     published = visible(contents(to))
     assert b"--time-field" in krc("replay", "--to", to, *flags(sample, name)[:-2], status=1).stderr
-    krc("replay", "--to", to, *flags(sample, name))
+    continue_replay(to, sample, name)
     krc("verify", "-d", to)
     assert published and published.items() < contents(to).items()
     assert_each_once_in_its_day(to, name)
@@ -54,7 +60,7 @@ def test_killed_in_a_bucket(minio, proxy, sample, name):
         prefix = Prefix(minio)
         play(proxy, requests[:count], prefix)
         published = visible(prefix.contents())
-        krc("replay", "--to", prefix, *flags(sample, name))
+        continue_replay(prefix, sample, name)
         krc("verify", "-d", prefix)
         assert published or count < len(requests)
         assert published.items() <= prefix.contents().items()

@@ -61,15 +61,12 @@ def test_kills_in_a_group(cluster, prefix, tmp_path, place):
     assert_each_once_in_its_hour([prefix.download(outs[0])] if place == "bucket" else outs, 900)
 
 
-def test_a_follower_warns_once_while_it_runs(cluster, tmp_path):
-    cluster.helper("create", "timeless", 1)
-    source, out = ("-b", cluster.bootstrap, "-t", "timeless", *QUICK), tmp_path / "out"
-    with open(tmp_path / "said", "w") as said:
-        run = start(KRC, "replay", "-q", *source, "--follow", "--to", out, *FLAGS, stderr=said)
-    for _ in range(2):
-        before = set(out.rglob("*.parquet"))
-        cluster.helper("fill", "timeless", 1, 5)
-        wait_until("a new file", lambda before=before: set(out.rglob("*.parquet")) > before)
-        assert (tmp_path / "said").read_text().count("no usable time") == 1
-    run.terminate()
-    assert run.wait(60) == 0 and (tmp_path / "said").read_text().count("no usable time") == 1
+def test_a_misspelt_path_leaves_nothing_and_paths_may_be_added(prefix, tmp_path):
+    log = write_log(tmp_path / "log", [*map(Record, events(random.Random(1), 300))])
+    replay = "replay", "-d", log, "--to", prefix.url, *FLAGS[:-1]
+    krc(*replay, "value.event.tiem", status=2)
+    assert not prefix.names()
+    krc(*replay, "value.event.time", "--until=100")
+    krc(*replay, "value.event.time,timestamp")
+    krc(*replay, "value.event.time", status=1)
+    assert_each_once_in_its_hour([prefix.download(tmp_path / "copy")], 300)

@@ -194,13 +194,14 @@ static int encode_records(struct krc_sink *sink, struct krc_item *item, krc_erro
     const struct krc_encoder_ops *ops = sink->output->kind.encoder;
     enum krc_timestamp_type type = (enum krc_timestamp_type)item->records.timestamp_type;
     struct krc_record record;
-    while (krc_sink_next_record(sink, item, &record)) {
+    int rc;
+    while ((rc = krc_sink_next_record(sink, item, &record, error)) == 1) {
         KRC_TRY(ops->write_record(&sink->encoder, &record, type, error));
         sink->written.records++;
         sink->written.last_offset = record.offset;
         krc_written_add_time(&sink->written, record.timestamp_ms);
     }
-    return KRC_OK;
+    return rc;
 }
 
 /* A batch's header does not have the least time.  Records before the item count too: they are in the

@@ -64,7 +64,7 @@ static void find_first_id(const struct krc_sink *sink, enum krc_record_field whi
 {
     const struct krc_output *out = sink->output;
     for (struct krc_record record; krc_item_next_record(&item, &record);)
-        if ((out->selection == NULL || krc_is_selected(out->selection, &record)) &&
+        if ((out->selection == NULL || krc_may_be_selected(out->selection, &record)) &&
             krc_field_decoder_try(out->decoder, which, sink->place->topic, &record))
             return;
 }

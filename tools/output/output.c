@@ -169,6 +169,13 @@ static int check_group(const krc_config *config, const krc_replay_options *optio
                     config->group_id);
 }
 
+static void pass_note(void *arg, enum krc_kind kind, const char *topic, const char *text)
+{
+    const krc_config *config = arg;
+    const struct krc_event note = krc_note_event(kind, topic, text);
+    config->note(config->note_arg, &note);
+}
+
 int krc_output_open(struct krc_output *out, struct krc_output_kind kind, krc_config *config,
                     const krc_replay_options *options, struct krc_field_decoder *decoder,
                     const struct krc_cluster_here *here, krc_error *error)
@@ -178,12 +185,13 @@ int krc_output_open(struct krc_output *out, struct krc_output_kind kind, krc_con
     out->has_avro_file = krc_output_has_avro_file(out);
     snprintf(out->cluster_id, sizeof out->cluster_id, "%s", krc_cluster_id_here(here));
     KRC_TRY(check_group(config, options, error));
-    KRC_TRY(krc_selection_new(&out->selection, config, error));
+    const struct krc_field_decoder_owner owner = {config, pass_note, .arg = config};
+    KRC_TRY(krc_selection_new(&out->selection, &owner, decoder, error));
     KRC_TRY(krc_time_field_new(&out->time_field, config, error));
     KRC_TRY(krc_output_is_shared(&out->kind) ? open_in_bucket(out, here, error)
                                              : open_on_disk(out, here, error));
     KRC_TRY(krc_output_check_range(out, here, error));
-    KRC_TRY(krc_output_accept_new_schema(out, error));
+    KRC_TRY(krc_output_accept_changes(out, error));
     return KRC_OPTIONAL(out->kind.sink->start, out, error);
 }
 
@@ -258,7 +266,7 @@ void krc_output_close(struct krc_output *out, bool discards)
     out->kind.sink->stop(out);
     krc_store_close(out->db);
     krc_selection_free(out->selection);
-    krc_time_field_warn(out->time_field, false);
+    krc_time_field_report(out->time_field, false);
     krc_time_field_free(out->time_field);
     free(out->guard);
     if (removes)

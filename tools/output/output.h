@@ -56,8 +56,9 @@ struct krc_output {
     struct krc_selection *selection;
     /* The field that chooses a record's directory, or NULL if the record's timestamp does. */
     struct krc_time_field *time_field;
-    const char *path; /* `to` without "sqlite:" */
-    char store[4200]; /* the store's file */
+    bool adds_time_paths; /* to those that the output has stored */
+    const char *path;     /* `to` without "sqlite:" */
+    char store[4200];     /* the store's file */
     struct krc_store *db;
     bool is_store_new;
     /* A note that the output's format was upgraded, or "".  It stays set even if opening fails
@@ -112,8 +113,11 @@ int krc_output_check_settings(struct krc_output *out, const struct krc_cluster_h
 int krc_output_check_range(const struct krc_output *out, const struct krc_cluster_here *here,
                            krc_error *error) KRC_MUST_USE;
 
-/* Stores `new_decode`, if it is set.  Call it when nothing can refuse the run any more. */
-int krc_output_accept_new_schema(struct krc_output *out, krc_error *error) KRC_MUST_USE;
+/* output/path_check.c: refuses, with KRC_E_INVALID, paths that the source's records do not have. */
+int krc_output_check_paths(const struct krc_output *out, krc_error *error) KRC_MUST_USE;
+
+/* Stores `new_decode` and added paths.  Call it when nothing can refuse the run any more. */
+int krc_output_accept_changes(struct krc_output *out, krc_error *error) KRC_MUST_USE;
 
 /* Transfers the store from `single_group`, the group of an earlier single replay, to this run's
  * group. */
@@ -142,15 +146,19 @@ void krc_sink_close(struct krc_sink *sink);
 int krc_sink_write(struct krc_sink *sink, struct krc_item *item, krc_error *error) KRC_MUST_USE;
 int krc_sink_free_buffers(struct krc_sink *sink, krc_error *error) KRC_MUST_USE;
 
-/* For krc_sink_ops.write: the item's next record that is to be written. */
-static inline bool krc_sink_next_record(struct krc_sink *sink, struct krc_item *item,
-                                        struct krc_record *record)
+/* For krc_sink_ops.write: takes the item's next record that is to be written.  Returns 1 or 0. */
+static inline int krc_sink_next_record(struct krc_sink *sink, struct krc_item *item,
+                                       struct krc_record *record, krc_error *error)
 {
-    const struct krc_selection *selection = sink->output->selection;
-    for (; krc_item_next_record(item, record); sink->filtered++)
-        if (selection == NULL || krc_is_selected(selection, record))
-            return true;
-    return false;
+    const struct krc_output *out = sink->output;
+    for (; krc_item_next_record(item, record); sink->filtered++) {
+        int rc = out->selection == NULL
+                     ? 1
+                     : krc_select_record(out->selection, out->decoder, sink->place, record, error);
+        if (rc != 0)
+            return rc;
+    }
+    return 0;
 }
 
 /* Returns why a commit is due before the item `next` is written.  If `next` is NULL, returns why a

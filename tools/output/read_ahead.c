@@ -64,7 +64,7 @@ static int count_schemas(void *arg, void *owner, krc_batch *batch,
             krc_scan_drop(&s->scan, place.topic, place.partition);
             break;
         }
-        if (s->out->selection != NULL && !krc_is_selected(s->out->selection, &record))
+        if (s->out->selection != NULL && !krc_may_be_selected(s->out->selection, &record))
             continue;
         if (s->out->options.follow)
             KRC_TRY(await_schemas(s, &record, error));
@@ -88,7 +88,7 @@ static int read_ranges(struct sampling *s, krc_error *error)
     return krc_scan_run(&s->scan, error);
 }
 
-static int open_own_consumer(krc **consumer, const krc_config *replays, krc_error *error)
+int krc_open_own_consumer(krc **consumer, const krc_config *replays, krc_error *error)
 {
     static const struct krc_override overrides[] = {
         {"offset.store.file", ""}, {"group.id", ""}, {0}};
@@ -240,8 +240,8 @@ static int open_and_read(struct sampling *s, sampling_fn *read, krc_error *error
 {
     static const struct krc_scan_ops ops = {count_schemas, .failure = pass_over_partition};
     s->scan = (struct krc_scan){.ops = &ops, .arg = s};
-    KRC_TRY(open_own_consumer(&s->scan.handle, krc_field_decoder_owner_of(s->out->decoder)->config,
-                              error));
+    KRC_TRY(krc_open_own_consumer(&s->scan.handle,
+                                  krc_field_decoder_owner_of(s->out->decoder)->config, error));
     KRC_TRY(list_partitions(s, error));
     KRC_TRY(measure_logs(s, error));
     return read(s, error);

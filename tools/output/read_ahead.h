@@ -8,6 +8,9 @@
 #include "output/output.h"
 #include "output/schema/census.h"
 
+/* Opens a consumer of a replay's source that has no group, store, metrics or notes. */
+int krc_open_own_consumer(krc **consumer, const krc_config *replays, krc_error *error) KRC_MUST_USE;
+
 /* The offsets that a commit has of one topic. */
 struct krc_commit_spans {
     const char *topic;

@@ -3,6 +3,7 @@
  */
 #include "output/record_text.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #ifdef __x86_64__
@@ -13,8 +14,10 @@
 #include "base/crc.h"
 #include "base/decimal.h"
 #include "consumer/private.h"
-#include "output/decode/json_printer.h"
+#include "output/csv_columns.h"
+#include "output/decode/decoded_record.h"
 #include "output/encoders/json.h"
+#include "output/selection.h"
 
 enum { KEPT_BYTES = 4 << 20 }; /* memory that a cleared text keeps */
 
@@ -24,6 +27,13 @@ struct krc_text {
     struct krc_buffer headers;         /* of the last row of CSV, as JSON */
     struct krc_field_decoder *decoder; /* NULL: none */
     struct krc_decoded decoded;
+    krc *handle;
+    struct krc_selection *selection; /* NULL: none */
+    struct krc_csv_columns columns;
+    struct krc_paths own_paths; /* of the columns, unless the selection has paths */
+    struct krc_field_finder finder;
+    struct krc_topic_partition place; /* of the finder's record */
+    bool has_unreadable_cell;
 };
 
 krc_text *krc_text_new(void)
@@ -40,6 +50,9 @@ void krc_text_free(krc_text *text)
     krc_buffer_free(&text->headers);
     krc_field_decoder_close(text->decoder);
     krc_decoded_free(&text->decoded);
+    krc_finder_close(&text->finder);
+    krc_paths_free(&text->own_paths);
+    krc_selection_free(text->selection);
     free(text);
 }
 
@@ -93,6 +106,8 @@ int krc_text_add_csv(krc_text *text, const struct krc_batch_info *batch,
 {
     uint8_t partition[24], offset[24];
     int changes = 0;
+    if (text->columns.count > 0)
+        return krc_csv_columns_add_row(&text->columns, &text->finder, time, &text->bytes, error);
     text->headers.len = 0;
     KRC_TRY(krc_json_headers(&text->headers, record, false, error));
     const struct krc_bytes fields[] = {
@@ -114,17 +129,74 @@ int krc_text_add_csv(krc_text *text, const struct krc_batch_info *batch,
     return changes;
 }
 
-int krc_text_begin_decoding(krc_text *text, krc *handle, krc_error *error)
+int krc_text_begin(krc_text *text, krc *handle, const char *columns, krc_error *error)
 {
     struct krc_field_decoder_owner owner = {handle->config, krc_note_kind, .arg = handle};
+    text->handle = handle;
     KRC_TRY(krc_field_decoder_open(&text->decoder, &owner, error));
     KRC_TRY(krc_field_decoder_use_store(text->decoder, handle->store, error));
-    return text->decoder != NULL;
+    KRC_TRY(krc_selection_new(&text->selection, &owner, text->decoder, error));
+    struct krc_paths *paths = krc_selection_paths(text->selection);
+    krc_finder_open(&text->finder, paths, text->decoder);
+    if (columns != NULL) {
+        text->finder.paths = paths = paths != NULL ? paths : &text->own_paths;
+        KRC_TRY(krc_csv_columns_begin(&text->columns, paths, columns, &text->bytes, error));
+    }
+    return (text->decoder != NULL ? KRC_TEXT_DECODES : 0) |
+           (text->selection != NULL ? KRC_TEXT_SELECTS : 0);
 }
 
-void krc_text_report_decoding(const krc_text *text)
+void krc_text_report(const krc_text *text)
 {
+    const struct krc_sightings *sightings = &text->columns.sightings;
+    krc_error why;
     krc_field_decoder_report(text->decoder);
+    if (text->selection != NULL && !krc_selection_mistakes_keys(text->selection) &&
+        krc_selection_check(text->selection, &why) < 0)
+        krc_note_kind(text->handle, KRC_KIND_NOT_AS_ASKED, "", why.message);
+    KRC_EACH_PATH (path, krc_never_seen(sightings)) {
+        snprintf(why.message, sizeof why.message, "no record has the column %.200s: %s",
+                 text->finder.paths->list[path].text, krc_sightings_advice(sightings));
+        krc_note_kind(text->handle, KRC_KIND_NOT_AS_ASKED, "", why.message);
+    }
+}
+
+static void move_finder(krc_text *text, const struct krc_batch_info *batch,
+                        const struct krc_record *record)
+{
+    text->place.topic = batch->topic;
+    text->place.partition = batch->partition;
+    krc_finder_move(&text->finder, &text->place, record);
+}
+
+int krc_text_select(krc_text *text, const struct krc_batch_info *batch,
+                    const struct krc_record *record, krc_error *error)
+{
+    struct krc_selection *selection = text->selection;
+    if (!krc_may_be_selected(selection, record))
+        return 0;
+    move_finder(text, batch, record);
+    if (krc_selection_paths(selection) == NULL)
+        return 1;
+    int rc = krc_select_by_fields(selection, &text->finder, error);
+    return rc == 0 && krc_selection_mistakes_keys(selection) ? krc_selection_check(selection, error)
+                                                             : rc;
+}
+
+int krc_text_find_columns(krc_text *text, const struct krc_batch_info *batch,
+                          const struct krc_record *record, bool is_just_selected, krc_error *error)
+{
+    char note[sizeof text->finder.why[0] + 100];
+    if (!is_just_selected)
+        move_finder(text, batch, record);
+    for (int i = 0; i < text->columns.count; i++)
+        KRC_TRY(krc_finder_read(&text->finder, text->columns.paths[i], error));
+    if (text->finder.unreadable == NULL || text->has_unreadable_cell)
+        return KRC_OK;
+    text->has_unreadable_cell = true;
+    snprintf(note, sizeof note, "%s; such records get empty cells", text->finder.unreadable);
+    krc_note_kind(text->handle, KRC_KIND_NULL_ROWS, "", note);
+    return KRC_OK;
 }
 
 int krc_text_decode(krc_text *text, const struct krc_batch_info *batch, struct krc_record *record,

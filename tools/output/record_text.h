@@ -37,13 +37,27 @@ int krc_text_add_csv(krc_text *text, const struct krc_batch_info *batch,
                      const struct krc_record *record, const char *time,
                      krc_error *error) KRC_MUST_USE;
 
+enum { KRC_TEXT_DECODES = 1, KRC_TEXT_SELECTS = 2 };
+
 /*
- * Lets a text decode records, as the handle's properties say; it uses the handle's offset store, so
- * do not combine it with krc_commit_async. 1: there is something to decode; 0: nothing.
+ * Lets a text select and decode records, as the handle's properties say, and returns which of those it
+ * has to do.  It uses the handle's offset store, so do not combine it with krc_commit_async.  With
+ * `columns`, it adds their header, and its rows of CSV have those paths.
  */
-int krc_text_begin_decoding(krc_text *text, krc *handle, krc_error *error) KRC_MUST_USE;
-/* Reports, in a note, how many keys and values could not be decoded. */
-void krc_text_report_decoding(const krc_text *text);
+int krc_text_begin(krc_text *text, krc *handle, const char *columns, krc_error *error) KRC_MUST_USE;
+
+/* Reports, in notes, what could not be decoded, and the paths that no record has had. */
+void krc_text_report(const krc_text *text);
+
+/* Returns 1 if the filter selects the record, and otherwise 0. */
+int krc_text_select(krc_text *text, const struct krc_batch_info *batch,
+                    const struct krc_record *record, krc_error *error) KRC_MUST_USE;
+
+/* Finds the columns for the next row of CSV.  If the record has just been selected, it is not searched
+ * again. */
+int krc_text_find_columns(krc_text *text, const struct krc_batch_info *batch,
+                          const struct krc_record *record, bool is_just_selected,
+                          krc_error *error) KRC_MUST_USE;
 
 /* Decodes a record for the next line of JSON or CSV, and replaces its key and value by texts. */
 int krc_text_decode(krc_text *text, const struct krc_batch_info *batch, struct krc_record *record,

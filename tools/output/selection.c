@@ -11,19 +11,23 @@
 #include <stdlib.h>
 
 #include "base/hash.h"
+#include "base/metrics/stats.h"
 #include "consumer/config/config.h"
+#include "output/conditions.h"
 #include "output/decode/lanes.h"
+#include "output/decode/sightings.h"
 
 #define PROPERTY_NAME "record.filter"
 
-enum term_kind { BY_KEY, BY_HEADER, BY_TEXT, TERM_KINDS };
-static const char *const kind_names[] = {"key", "header", "grep"};
+enum term_kind { BY_KEY, BY_HEADER, BY_TEXT, BY_CONDITION, TERM_KINDS };
+static const char *const kind_names[] = {"key", "header", "grep", "where"};
 
 struct term {
     enum term_kind kind;
     struct krc_bytes bytes;
     struct krc_bytes value;       /* of a header; data NULL: any */
     uint8_t probes[3][KRC_LANES]; /* its first, middle and last byte, in all lanes */
+    struct krc_condition condition;
 };
 
 enum { SIEVE_BITS = 1 << 17 };
@@ -33,6 +37,12 @@ struct krc_selection {
     struct krc_buffer text;
     size_t counts[TERM_KINDS];
     uint8_t sieve[SIEVE_BITS / 8]; /* has the bit of each term */
+    struct krc_field_decoder_owner owner;
+    struct krc_paths paths;
+    int key_path;      /* -1, unless keys are also compared as they are decoded */
+    uint64_t expected; /* the paths that some record should have */
+    struct krc_sightings sightings;
+    atomic_bool has_object_key, has_other_key, has_unreadable;
     struct term terms[];
 };
 
@@ -102,6 +112,8 @@ static bool unescape(struct krc_bytes *bytes)
         i += 2;
     }
     bytes->len = len;
+    if (text != NULL)
+        text[len] = '\0';
     return true;
 }
 
@@ -124,8 +136,8 @@ static int parse(struct krc_selection *s, size_t count, krc_error *error)
             return krc_fail(error, KRC_E_INVALID,
                             PROPERTY_NAME
                             ": term %d is not valid; join key=KEY, "
-                            "header=NAME[=VALUE] and grep=TEXT with &, and write & and %% in them "
-                            "as %%26 and %%25",
+                            "header=NAME[=VALUE], grep=TEXT and where=PATH=TEXT with &, and write "
+                            "& and %% in them as %%26 and %%25",
                             (int)(term - s->terms) + 1);
         prepare_term(s, term);
     }
@@ -136,9 +148,39 @@ static int parse(struct krc_selection *s, size_t count, krc_error *error)
     return KRC_OK;
 }
 
-int krc_selection_new(struct krc_selection **selection, const krc_config *config, krc_error *error)
+/* A key of raw bytes, or of a whole object, needs no advice to use --where. */
+static bool is_plain_key(struct krc_bytes key)
 {
-    const char *text = krc_config_text(config, PROPERTY_NAME);
+    bool is_plain = key.len == 0 || *key.data != '{';
+    for (size_t i = 0; i < key.len; i++)
+        is_plain &= key.data[i] >= ' ';
+    return is_plain;
+}
+
+static int add_paths(struct krc_selection *s, size_t count, const struct krc_field_decoder *decoder,
+                     krc_error *error)
+{
+    const char *whole_key = "key";
+    s->key_path = -1;
+    if (s->counts[BY_KEY] > 0 && krc_is_searched_decoded(decoder, KRC_RECORD_KEY))
+        KRC_TRY(s->key_path = krc_paths_take(&s->paths, &whole_key, "--key", error));
+    s->has_other_key = s->key_path < 0;
+    for (struct term *term = s->terms; term < s->terms + count; term++) {
+        if (term->kind == BY_KEY && !is_plain_key(term->bytes))
+            s->has_other_key = true;
+        if (term->kind != BY_CONDITION)
+            continue;
+        KRC_TRY(krc_condition_parse(&term->condition, term->bytes, &s->paths, error));
+        if (!krc_condition_expects_null(&term->condition))
+            s->expected |= KRC_PATH_BIT(term->condition.path);
+    }
+    return KRC_OK;
+}
+
+int krc_selection_new(struct krc_selection **selection, const struct krc_field_decoder_owner *owner,
+                      const struct krc_field_decoder *decoder, krc_error *error)
+{
+    const char *text = krc_config_text(owner->config, PROPERTY_NAME);
     size_t count = 1;
     *selection = NULL;
     if (*text == '\0')
@@ -148,7 +190,9 @@ int krc_selection_new(struct krc_selection **selection, const krc_config *config
     struct krc_selection *s = *selection = calloc(1, sizeof *s + count * sizeof *s->terms);
     if (s == NULL || (s->decoded = strdup(text)) == NULL)
         return krc_fail_nomem(error, strlen(text));
-    return parse(s, count, error);
+    s->owner = *owner;
+    KRC_TRY(parse(s, count, error));
+    return add_paths(s, count, decoder, error);
 }
 
 void krc_selection_free(struct krc_selection *s)
@@ -156,6 +200,7 @@ void krc_selection_free(struct krc_selection *s)
     if (s == NULL)
         return;
     krc_buffer_free(&s->text);
+    krc_paths_free(&s->paths);
     free(s->decoded);
     free(s);
 }
@@ -267,11 +312,11 @@ static bool has_key(const struct krc_selection *s, const struct krc_bytes *key)
            bsearch(key, s->terms, s->counts[BY_KEY], sizeof *s->terms, compare_key) != NULL;
 }
 
-bool krc_is_selected(const struct krc_selection *s, const struct krc_record *record)
+bool krc_may_be_selected(const struct krc_selection *s, const struct krc_record *record)
 {
     const struct term *headers = s->terms + s->counts[BY_KEY];
     const struct term *texts = headers + s->counts[BY_HEADER];
-    if (s->counts[BY_KEY] > 0 && !has_key(s, &record->key))
+    if (s->counts[BY_KEY] > 0 && s->key_path < 0 && !has_key(s, &record->key))
         return false;
     if (!has_headers(record->headers, headers, texts))
         return false;
@@ -279,4 +324,112 @@ bool krc_is_selected(const struct krc_selection *s, const struct krc_record *rec
         if (contains(record->value, &texts[i]))
             return true;
     return s->counts[BY_TEXT] == 0;
+}
+
+/* ---- Fields ---------------------------------------------------------------------------------- */
+
+struct krc_paths *krc_selection_paths(struct krc_selection *s)
+{
+    return s != NULL && s->paths.count > 0 ? &s->paths : NULL;
+}
+
+static const struct term *first_condition(const struct krc_selection *s)
+{
+    return s->terms + s->counts[BY_KEY] + s->counts[BY_HEADER] + s->counts[BY_TEXT];
+}
+
+/* A key that cannot be decoded is shown as its bytes, and so it is compared. */
+static int has_decoded_key(struct krc_selection *s, struct krc_field_finder *finder,
+                           krc_error *error)
+{
+    struct krc_bytes text = finder->record->key;
+    bool is_found = has_key(s, &text), is_object = false;
+    if (!is_found) {
+        KRC_TRY(krc_finder_find(finder, s->key_path, error));
+        int is_string = krc_finder_text(finder, s->key_path, &text, error);
+        KRC_TRY(is_string);
+        is_object = text.data != NULL && !is_string && *text.data == '{';
+    }
+    atomic_bool *seen = is_object ? &s->has_object_key : &s->has_other_key;
+    if (finder->record->key.data != NULL && !*seen)
+        *seen = true;
+    return is_found || has_key(s, &text);
+}
+
+static void report_unreadable(struct krc_selection *s, const struct krc_field_finder *finder)
+{
+    char text[sizeof finder->why[0] + 100];
+    krc_stats_count(s->owner.config->stats, finder->place->topic, finder->place->partition,
+                    KRC_STAT_NULL_FIELDS, 1);
+    if (atomic_exchange(&s->has_unreadable, true))
+        return;
+    snprintf(text, sizeof text, "%s; --where selects no such record", finder->unreadable);
+    s->owner.note(s->owner.arg, KRC_KIND_NULL_ROWS, "", text);
+}
+
+int krc_selection_survey(struct krc_selection *s, struct krc_field_finder *finder, krc_error *error)
+{
+    KRC_EACH_PATH (path, s->expected & ~s->sightings.present) {
+        KRC_TRY(krc_finder_find(finder, (int)path, error));
+        krc_sightings_add(&s->sightings, finder, (int)path);
+    }
+    return s->has_other_key ? KRC_OK : has_decoded_key(s, finder, error);
+}
+
+/* Unreadable data matters only if the other conditions hold. */
+int krc_select_by_fields(struct krc_selection *s, struct krc_field_finder *finder, krc_error *error)
+{
+    const struct term *term = first_condition(s), *end = term + s->counts[BY_CONDITION];
+    KRC_TRY(krc_selection_survey(s, finder, error));
+    int holds = s->key_path >= 0 ? has_decoded_key(s, finder, error) : 1;
+    for (; holds == 1 && term < end; term++) {
+        int kind = krc_finder_read(finder, term->condition.path, error);
+        KRC_TRY(kind);
+        if (kind != KRC_HIT_UNREADABLE)
+            holds = krc_condition_holds(&term->condition, finder, error);
+    }
+    if (holds != 1)
+        finder->unreadable = NULL;
+    else if (finder->unreadable != NULL)
+        report_unreadable(s, finder);
+    return finder->unreadable != NULL ? 0 : holds;
+}
+
+int krc_select_record(struct krc_selection *s, struct krc_field_decoder *decoder,
+                      const struct krc_topic_partition *place, const struct krc_record *record,
+                      krc_error *error)
+{
+    struct krc_field_finder finder;
+    bool may_be_selected = s == NULL || krc_may_be_selected(s, record);
+    if (!may_be_selected || krc_selection_paths(s) == NULL)
+        return may_be_selected;
+    krc_finder_open(&finder, &s->paths, decoder);
+    krc_finder_move(&finder, place, record);
+    int rc = krc_select_by_fields(s, &finder, error);
+    krc_finder_close(&finder);
+    return rc;
+}
+
+bool krc_selection_is_proven(const struct krc_selection *s)
+{
+    return s == NULL || (s->has_other_key && (s->expected & ~s->sightings.present) == 0);
+}
+
+bool krc_selection_mistakes_keys(const struct krc_selection *s)
+{
+    return s->has_object_key && !s->has_other_key;
+}
+
+int krc_selection_check(const struct krc_selection *s, krc_error *error)
+{
+    uint64_t unseen = s != NULL ? krc_never_seen(&s->sightings) : 0;
+    if (s != NULL && krc_selection_mistakes_keys(s))
+        return krc_fail(error, KRC_E_INVALID,
+                        "--key compares whole keys, but these are objects: select by a field, as "
+                        "in --where key.id=42; krc read -J -c 1 shows a key");
+    if (unseen == 0)
+        return KRC_OK;
+    return krc_fail(error, KRC_E_INVALID, "no record has the path %.200s of --where: %s",
+                    s->paths.list[krc_first_path(unseen)].text,
+                    krc_sightings_advice(&s->sightings));
 }

@@ -1,25 +1,26 @@
 /*
- * Selects records by their bytes, before any decoding.  The property record.filter has terms like the
- * query of a URL: key=KEY&header=NAME&header=NAME=VALUE&grep=TEXT, with %XX for any byte.
+ * Selects records.  The property record.filter has terms like the query of a URL:
+ * key=KEY&header=NAME&header=NAME=VALUE&grep=TEXT&where=CONDITION, with %XX for any byte.
  *
- * A record needs one of the keys, one of the texts in its value, and for each name of a header, one
- * of its terms.
+ * A record needs one of the keys, one of the texts in its value, for each name of a header one of its
+ * terms, and all conditions.
  */
 #ifndef KRC_OUTPUT_SELECTION_H
 #define KRC_OUTPUT_SELECTION_H
 
-#include "base/buffer.h"
+#include "output/decode/field_finder.h"
 
 struct krc_selection;
 
 /*
- * Parses the property.  `*selection` is NULL if there are no terms.  Free it even after an error.
+ * Parses the property of the owner's configuration.  `*selection` is NULL if there are no terms.  Free
+ * it even after an error.  `decoder` may be NULL.
  */
-int krc_selection_new(struct krc_selection **selection, const krc_config *config,
-                      krc_error *error) KRC_MUST_USE;
+int krc_selection_new(struct krc_selection **selection, const struct krc_field_decoder_owner *owner,
+                      const struct krc_field_decoder *decoder, krc_error *error) KRC_MUST_USE;
 void krc_selection_free(struct krc_selection *selection);
 
-/* Adds a term to the property.  `kind`: "key", "header" or "grep". */
+/* Adds a term to the property.  `kind`: "key", "header", "grep" or "where". */
 int krc_selection_add(krc_config *config, const char *kind, const char *text,
                       krc_error *error) KRC_MUST_USE;
 
@@ -29,6 +30,36 @@ int krc_selection_add(krc_config *config, const char *kind, const char *text,
  */
 const char *krc_selection_text(const struct krc_selection *selection);
 
-bool krc_is_selected(const struct krc_selection *selection, const struct krc_record *record);
+/* Applies the terms that need only the record's bytes. */
+bool krc_may_be_selected(const struct krc_selection *selection, const struct krc_record *record);
+
+/* ---- The terms that need fields -------------------------------------------------------------- */
+
+/* Returns the paths of those terms, or NULL if there are none.  Before the first record, the caller
+ * may add its own paths, so that one search finds all.  `selection` may be NULL. */
+struct krc_paths *krc_selection_paths(struct krc_selection *selection);
+
+/* Applies those terms to the finder's record, and returns 1 or 0.  Any thread may call it. */
+int krc_select_by_fields(struct krc_selection *selection, struct krc_field_finder *finder,
+                         krc_error *error) KRC_MUST_USE;
+
+/* Applies all terms, with a finder of its own, and returns 1 or 0.  `selection` may be NULL. */
+int krc_select_record(struct krc_selection *selection, struct krc_field_decoder *decoder,
+                      const struct krc_topic_partition *place, const struct krc_record *record,
+                      krc_error *error) KRC_MUST_USE;
+
+/* Only notes which of the paths the finder's record has. */
+int krc_selection_survey(struct krc_selection *selection, struct krc_field_finder *finder,
+                         krc_error *error) KRC_MUST_USE;
+
+/* Returns whether the records so far have had each field that the terms expect.  NULL is fine. */
+bool krc_selection_is_proven(const struct krc_selection *selection);
+
+/* Returns whether the records so far have had a key that is an object, and no other kind of key,
+ * although --key does not name an object. */
+bool krc_selection_mistakes_keys(const struct krc_selection *selection);
+
+/* Fails with KRC_E_INVALID if the records so far show that a term is mistaken.  NULL is fine. */
+int krc_selection_check(const struct krc_selection *selection, krc_error *error) KRC_MUST_USE;
 
 #endif

@@ -118,18 +118,35 @@ static int change_schema(struct krc_output *out, const struct setting *now, cons
     return KRC_OK;
 }
 
-int krc_output_accept_new_schema(struct krc_output *out, krc_error *error)
+static int change_setting(struct krc_output *out, const char *name, const char *value,
+                          krc_error *error)
 {
+    if (out->journals != NULL)
+        return krc_journals_change_setting(out->journals, name, value, error);
+    KRC_TRY(krc_store_begin(out->db, error));
+    return krc_store_end(out->db, krc_store_set_setting(out->db, name, value, error), error);
+}
+
+int krc_output_accept_changes(struct krc_output *out, krc_error *error)
+{
+    if (out->adds_time_paths)
+        KRC_TRY(change_setting(out, time_setting, krc_time_field_text(out->time_field), error));
     if (out->new_decode[0] == '\0')
         return KRC_OK;
-    if (out->journals != NULL) {
-        KRC_TRY(krc_journals_change_setting(out->journals, "decode", out->new_decode, error));
-    } else {
-        KRC_TRY(krc_store_begin(out->db, error));
-        KRC_TRY(krc_store_end(
-            out->db, krc_store_set_setting(out->db, "decode", out->new_decode, error), error));
-    }
+    KRC_TRY(change_setting(out, "decode", out->new_decode, error));
     return out->kind.format->has_columns ? krc_note_new_schema_file(out, error) : KRC_OK;
+}
+
+/* A rotation keeps naming the first time field. */
+static bool is_same_but_for_paths(struct krc_output *out, const struct setting *now,
+                                  const char *then)
+{
+    if (out->time_field == NULL)
+        return false;
+    if (now->name == time_setting)
+        return out->adds_time_paths = krc_time_field_extends(out->time_field, then);
+    const char *by = strcmp(now->name, "rotation") == 0 ? strstr(now->value, " by ") : NULL;
+    return by != NULL && strncmp(then, now->value, (size_t)(by - now->value) + strlen(" by ")) == 0;
 }
 
 static int compare(struct krc_output *out, const struct setting *now,
@@ -140,7 +157,7 @@ static int compare(struct krc_output *out, const struct setting *now,
     if (strcmp(assumed, now->name) == 0) /* by a repair, after the settings were lost */
         return KRC_OK;
     KRC_TRY(krc_store_get_setting(out->db, now->name, &then, error));
-    if (strcmp(then, now->value) == 0)
+    if (strcmp(then, now->value) == 0 || is_same_but_for_paths(out, now, then))
         return KRC_OK;
     if (strcmp(now->name, "decode") == 0 && krc_differ_only_in_schemas(then, now->value))
         return change_schema(out, now, then, error);
@@ -180,6 +197,7 @@ static int store_or_compare(struct krc_output *out, const struct setting *settin
     KRC_TRY(is_begun);
     if (!is_begun) {
         KRC_TRY(KRC_OPTIONAL(out->kind.sink->check_empty, out, error));
+        KRC_TRY(krc_output_check_paths(out, error));
         KRC_TRY(krc_store_begin(out->db, error));
         return krc_store_end(out->db, store(out, settings, error), error);
     }
@@ -231,7 +249,8 @@ int krc_output_check_settings(struct krc_output *out, const struct krc_cluster_h
         {"join", "--join", o->join ? "yes" : "no", "no"},
         {"decode", "--decode", decode, "none"},
         {"partition.by", "--partition-by", periods[out->config->partition_by], "none"},
-        {"filter", "--key, --header and --grep", krc_selection_text(out->selection), "none"},
+        {"filter", "--key, --header, --grep and --where", krc_selection_text(out->selection),
+         "none"},
         {out->kind.format->has_columns ? "columns.portable" : NULL, "--portable",
          out->config->portable_columns ? "true" : "false", "false"},
         {0}};

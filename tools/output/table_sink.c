@@ -169,12 +169,12 @@ static int write_rows(struct krc_sink *sink, struct krc_item *item, krc_error *e
         KRC_TRY(krc_store_begin(sink->output->db, error));
     sink->in_transaction = true;
     for (;;) {
-        int count = 0;
+        int count = 0, rc = 0;
         while (count < (decoder != NULL ? 1 : ROWS_MAX) &&
-               krc_sink_next_record(sink, item, &records[count]))
+               (rc = krc_sink_next_record(sink, item, &records[count], error)) == 1)
             count++;
-        if (count == 0)
-            return KRC_OK;
+        if (count == 0 || rc < 0)
+            return rc;
         if (decoder != NULL)
             KRC_TRY(krc_decode_to_json(decoder, sink->place, records, sink->decoded, error));
         KRC_TRY(insert(sink, type, records, count, error));

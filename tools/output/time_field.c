@@ -1,5 +1,5 @@
 /*
- * Parses the path of a time field, and counts the values that have no time there.
+ * Chooses each record's time among the paths of a time field, and counts the records that have none.
  */
 #include "output/time_field.h"
 
@@ -8,33 +8,44 @@
 #include <stdlib.h>
 
 #include "archive/file_names.h"
-#include "base/bytes.h"
 #include "base/kind.h"
+#include "base/metrics/stats.h"
 #include "consumer/config/config.h"
+#include "output/decode/field_finder.h"
+
+#define FLAG "--time-field (partition.time.field)"
+
+/* What a record's time is.  The last three are counted. */
+enum outcome { FOUND, OWN_TIME, FALLBACK, NO_FIELD, NO_TIME, OUTCOMES };
+
+struct tally {
+    long long records, reported;
+    char first[300]; /* the place of the first record */
+};
 
 struct krc_time_field {
     const krc_config *config;
     const char *text;
-    struct krc_bytes path[KRC_TIME_FIELD_MAX / 2]; /* the names after "value" */
-    pthread_mutex_t mutex;                         /* guards the fields below */
-    long long missing;
-    char first_topic[256];
-    int32_t first_partition;
-    int64_t first_offset;
-    bool has_warned;
+    struct krc_paths paths; /* in their order, without "timestamp" */
+    bool has_fallback;
+    pthread_mutex_t mutex; /* guards the tallies */
+    struct tally tallies[OUTCOMES];
 };
 
-static bool parse_path(const char *text, struct krc_bytes *name)
+static int parse(struct krc_paths *paths, const char *text, krc_error *error)
 {
-    if (strlen(text) > KRC_TIME_FIELD_MAX || !krc_has_prefix(text, "value"))
-        return false;
-    for (text += strlen("value"); *text == '.'; text += name++->len) {
-        text++;
-        *name = (struct krc_bytes){(const uint8_t *)text, strcspn(text, ".")};
-        if (name->len == 0)
-            return false;
+    uint8_t indexes[KRC_PATHS_MAX];
+    paths->reads_times = true;
+    KRC_TRY(krc_paths_take_list(paths, text, FLAG, indexes, error));
+    for (int i = 0; i < paths->count; i++) {
+        enum krc_path_root root = paths->list[i].root;
+        if (root > KRC_PATH_HEADERS && (root != KRC_PATH_TIMESTAMP || i < paths->count - 1))
+            return krc_fail(error, KRC_E_INVALID,
+                            "invalid path in " FLAG " \"%s\": use a key, a value or a header; "
+                            "only the last path may be timestamp",
+                            paths->list[i].text);
     }
-    return *text == '\0';
+    return KRC_OK;
 }
 
 int krc_time_field_new(struct krc_time_field **field, const krc_config *config, krc_error *error)
@@ -45,26 +56,27 @@ int krc_time_field_new(struct krc_time_field **field, const krc_config *config, 
         return KRC_OK;
     if (config->partition_by == KRC_BY_NOTHING)
         return krc_fail(error, KRC_E_INVALID,
-                        "--time-field (partition.time.field) chooses a record's directory: add "
-                        "--partition-by day or hour");
-    if ((*field = calloc(1, sizeof **field)) == NULL)
-        return krc_fail_nomem(error, sizeof **field);
-    pthread_mutex_init(&(*field)->mutex, NULL);
-    (*field)->config = config;
-    (*field)->text = text;
-    if (parse_path(text, (*field)->path))
-        return KRC_OK;
-    return krc_fail(
-        error, KRC_E_INVALID,
-        "invalid --time-field (partition.time.field) \"%.200s\": use \"value\" and names "
-        "after dots, such as value.event.time, with at most %d bytes",
-        text, KRC_TIME_FIELD_MAX);
+                        FLAG " chooses a record's directory: add --partition-by day or hour");
+    if (strlen(text) > KRC_TIME_FIELD_MAX)
+        return krc_fail(error, KRC_E_INVALID, FLAG " is too long: use at most %d bytes",
+                        KRC_TIME_FIELD_MAX);
+    struct krc_time_field *f = *field = calloc(1, sizeof *f);
+    if (f == NULL)
+        return krc_fail_nomem(error, sizeof *f);
+    pthread_mutex_init(&f->mutex, NULL);
+    f->config = config;
+    f->text = text;
+    KRC_TRY(parse(&f->paths, text, error));
+    f->has_fallback = f->paths.of_root[KRC_PATH_TIMESTAMP] != 0;
+    return KRC_OK;
 }
 
 void krc_time_field_free(struct krc_time_field *field)
 {
-    if (field != NULL)
-        pthread_mutex_destroy(&field->mutex);
+    if (field == NULL)
+        return;
+    pthread_mutex_destroy(&field->mutex);
+    krc_paths_free(&field->paths);
     free(field);
 }
 
@@ -73,15 +85,59 @@ const char *krc_time_field_text(const struct krc_time_field *field)
     return field != NULL ? field->text : "none";
 }
 
-static void count_missing(struct krc_time_field *field, const struct krc_topic_partition *place,
-                          int64_t offset)
+const struct krc_paths *krc_time_field_paths(const struct krc_time_field *field)
 {
-    pthread_mutex_lock(&field->mutex);
-    if (field->missing++ == 0) {
-        snprintf(field->first_topic, sizeof field->first_topic, "%s", place->topic);
-        field->first_partition = place->partition;
-        field->first_offset = offset;
+    return &field->paths;
+}
+
+/* Equal paths share an index, so the earlier paths are parsed into a copy of the present ones. */
+bool krc_time_field_extends(const struct krc_time_field *field, const char *earlier)
+{
+    struct krc_paths both = field->paths;
+    uint8_t indexes[KRC_PATHS_MAX];
+    krc_error ignored;
+    both.arena = (struct krc_arena){0};
+    int count = krc_paths_take_list(&both, earlier, FLAG, indexes, &ignored);
+    bool extends = count > 0 && both.count == field->paths.count;
+    for (int i = 1; i < count; i++)
+        extends &= indexes[i - 1] <= indexes[i];
+    krc_paths_free(&both);
+    return extends;
+}
+
+/* ---- Records --------------------------------------------------------------------------------- */
+
+/* Returns an enum outcome, and sets the time if it is FOUND. */
+static int choose_time(const struct krc_time_field *field, struct krc_field_finder *finder,
+                       int64_t *time_ms, krc_error *error)
+{
+    enum outcome outcome = OWN_TIME;
+    for (int i = 0; i < field->paths.count - field->has_fallback; i++) {
+        int kind = krc_finder_find(finder, i, error);
+        KRC_TRY(kind);
+        if ((*time_ms = finder->hits[i].time_ms) >= 0)
+            return FOUND;
+        if (kind == KRC_HIT_MISSING && outcome == OWN_TIME)
+            outcome = NO_FIELD;
+        else if (kind == KRC_HIT_UNREADABLE || kind > KRC_HIT_NULL)
+            outcome = NO_TIME;
     }
+    if (finder->record->value.data == NULL)
+        return OWN_TIME;
+    return (int)(field->has_fallback && outcome != OWN_TIME ? FALLBACK : outcome);
+}
+
+static void count(struct krc_time_field *field, enum outcome outcome,
+                  const struct krc_topic_partition *place, int64_t offset)
+{
+    struct tally *t = &field->tallies[outcome];
+    if (outcome != FALLBACK)
+        krc_stats_count(field->config->stats, place->topic, place->partition, KRC_STAT_WRONG_VALUES,
+                        1);
+    pthread_mutex_lock(&field->mutex);
+    if (t->records++ == 0)
+        snprintf(t->first, sizeof t->first, "offset %lld of %s-%d", (long long)offset, place->topic,
+                 (int)place->partition);
     pthread_mutex_unlock(&field->mutex);
 }
 
@@ -89,33 +145,47 @@ int krc_time_field_read(struct krc_time_field *field, struct krc_field_decoder *
                         const struct krc_topic_partition *place, const struct krc_slice *slice,
                         bool is_repeated, int64_t *times_ms, krc_error *error)
 {
-    for (const struct krc_record *r = slice->begin; r < slice->end; r++, times_ms++) {
-        *times_ms = -1;
-        if (r->value.data == NULL)
-            continue;
-        KRC_TRY(krc_find_time(decoder, field->path, place, r, times_ms, error));
-        if (*times_ms < 0 && !is_repeated)
-            count_missing(field, place, r->offset);
+    struct krc_field_finder finder;
+    int outcome = FOUND;
+    krc_finder_open(&finder, &field->paths, decoder);
+    for (const struct krc_record *r = slice->begin; outcome >= 0 && r < slice->end;
+         r++, times_ms++) {
+        krc_finder_move(&finder, place, r);
+        outcome = choose_time(field, &finder, times_ms, error);
+        if (outcome == OWN_TIME || outcome == FALLBACK)
+            *times_ms = r->timestamp_ms;
+        if (outcome >= FALLBACK && !is_repeated)
+            count(field, (enum outcome)outcome, place, r->offset);
     }
-    return KRC_OK;
+    krc_finder_close(&finder);
+    return outcome < 0 ? outcome : KRC_OK;
 }
 
-void krc_time_field_warn(struct krc_time_field *field, bool is_running)
+static void report(struct krc_time_field *field, enum outcome outcome, bool is_running)
 {
-    char text[800];
-    if (field == NULL)
-        return;
+    struct tally *t = &field->tallies[outcome];
+    char text[900];
     pthread_mutex_lock(&field->mutex);
-    long long count = field->has_warned ? 0 : field->missing;
-    field->has_warned |= count > 0;
+    long long records = t->records;
+    bool is_due = records > t->reported && (!is_running || records >= 10 * t->reported);
+    t->reported = is_due ? records : t->reported;
     pthread_mutex_unlock(&field->mutex);
-    if (count == 0)
+    if (!is_due)
         return;
-    snprintf(text, sizeof text,
-             "%s%lld record%s no usable time in %s, first at offset %lld of %s-%d; such records go "
-             "to dt=__HIVE_DEFAULT_PARTITION__",
-             is_running ? "so far, " : "", count, count == 1 ? " has" : "s have", field->text,
-             (long long)field->first_offset, field->first_topic, (int)field->first_partition);
-    struct krc_event note = krc_note_event(KRC_KIND_NO_TIME, "", text);
+    snprintf(text, sizeof text, "%s%lld record%s no %s %s, first at %s; such records go to %s",
+             is_running ? "so far, " : "", records, records == 1 ? " has" : "s have",
+             outcome == NO_FIELD ? "field" : "usable time in", field->text, t->first,
+             outcome == FALLBACK
+                 ? "the directory of their own timestamp"
+                 : "dt=__HIVE_DEFAULT_PARTITION__: for later ones, add a path to --time-field, "
+                   "such as a field's new name, or timestamp");
+    struct krc_event note =
+        krc_note_event(outcome == FALLBACK ? KRC_KIND_REMARK : KRC_KIND_NO_TIME, "", text);
     field->config->note(field->config->note_arg, &note);
+}
+
+void krc_time_field_report(struct krc_time_field *field, bool is_running)
+{
+    for (enum outcome outcome = FALLBACK; field != NULL && outcome < OUTCOMES; outcome++)
+        report(field, outcome, is_running);
 }

@@ -1,23 +1,29 @@
 /*
- * The property partition.time.field: the field of a value whose time chooses the record's directory.
+ * The property partition.time.field: the fields whose time chooses a record's directory.
  */
 #ifndef KRC_OUTPUT_TIME_FIELD_H
 #define KRC_OUTPUT_TIME_FIELD_H
 
 #include "output/columns/slice.h"
 #include "output/decode/decoder.h"
+#include "output/decode/field_path.h"
 
 struct krc_time_field;
 
-enum { KRC_TIME_FIELD_MAX = 200 }; /* the length of the path */
+enum { KRC_TIME_FIELD_MAX = 200 }; /* the length of all paths */
 
 /* Parses the property.  `*field` is NULL if the property is not set.  Free it even after an error. */
 int krc_time_field_new(struct krc_time_field **field, const krc_config *config,
                        krc_error *error) KRC_MUST_USE;
 void krc_time_field_free(struct krc_time_field *field);
 
-/* Returns the path, or "none" for NULL. */
+/* Returns the property's text, or "none" for NULL. */
 const char *krc_time_field_text(const struct krc_time_field *field);
+
+const struct krc_paths *krc_time_field_paths(const struct krc_time_field *field);
+
+/* Returns whether the field has all paths of an earlier text, in their order. */
+bool krc_time_field_extends(const struct krc_time_field *field, const char *earlier);
 
 /*
  * Sets the time of each record, or -1 if it has no time.  With `is_repeated`, the records were read
@@ -27,7 +33,8 @@ int krc_time_field_read(struct krc_time_field *field, struct krc_field_decoder *
                         const struct krc_topic_partition *place, const struct krc_slice *slice,
                         bool is_repeated, int64_t *times_ms, krc_error *error) KRC_MUST_USE;
 
-/* Warns of the values that have had no time, at most once.  `field` may be NULL. */
-void krc_time_field_warn(struct krc_time_field *field, bool is_running);
+/* Reports the records that have had no time.  While the replay is running, it does so only when their
+ * number has grown tenfold.  `field` may be NULL. */
+void krc_time_field_report(struct krc_time_field *field, bool is_running);
 
 #endif

@@ -198,10 +198,14 @@ static int write_item(struct krc_sink *sink, struct krc_item *item, krc_error *e
     struct krc_record records[KRC_SLICE_RECORDS];
     bool is_previewed = out->whole->layouts != NULL; /* the columns are known only at the commit */
     for (size_t n = KRC_SLICE_RECORDS; n == KRC_SLICE_RECORDS;) {
-        for (n = 0; n < KRC_SLICE_RECORDS && krc_sink_next_record(sink, item, &records[n]); n++)
+        int rc = 0;
+        for (n = 0; n < KRC_SLICE_RECORDS &&
+                    (rc = krc_sink_next_record(sink, item, &records[n], error)) == 1;
+             n++)
             if (is_previewed)
                 KRC_TRY(krc_census_add_record(sink->whole->census, out->decoder, sink->place,
                                               &records[n], error));
+        KRC_TRY(rc);
         KRC_TRY(write_by_period(sink, &(struct krc_slice){records, records + n, type}, error));
     }
     return is_previewed ? KRC_OK : try_direct(sink, error);
@@ -408,7 +412,7 @@ static int publish(struct krc_sink *sinks, krc_error *error)
 {
     struct file_batch b = {.target = &sinks->output->target};
     if (sinks->output->options.follow) /* the end of the run may never come */
-        krc_time_field_warn(sinks->output->time_field, true);
+        krc_time_field_report(sinks->output->time_field, true);
     for (struct krc_sink *sink = sinks; sink != NULL; sink = sink->next) {
         for (size_t i = 0; i < sink->whole->count; i++) {
             if (b.count == FILES_AT_ONCE) {

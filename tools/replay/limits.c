@@ -10,14 +10,16 @@ int krc_open_in_parallel(struct krc_taker *taker, struct krc_item *item, krc_err
 }
 
 /* Returns the offset after the next `count` selected records, or INT64_MAX if the item has fewer. */
-static int64_t end_of_records(const struct krc_item *item, int64_t count,
-                              const struct krc_selection *selection)
+static int64_t end_of_records(const struct krc_partition_writer *w, const struct krc_item *item,
+                              int64_t count)
 {
+    const struct krc_output *out = &w->run->output;
     struct krc_records records = item->records;
     struct krc_record record = {.offset = item->from};
+    krc_error ignored; /* the sink meets it, too */
     while (count > 0 && krc_records_next(&records, &record))
         count -= record.offset >= item->from &&
-                 (selection == NULL || krc_is_selected(selection, &record));
+                 krc_select_record(out->selection, out->decoder, &w->place, &record, &ignored) == 1;
     return count > 0 ? INT64_MAX : record.offset + 1;
 }
 
@@ -31,7 +33,7 @@ static void apply_limit(struct krc_partition_writer *w, struct krc_item *item)
         return;
     }
     if (item->count > w->records_left) {
-        item->to = krc_least(item->to, end_of_records(item, w->records_left, output->selection));
+        item->to = krc_least(item->to, end_of_records(w, item, w->records_left));
         krc_count_item(item);
     }
     w->records_left -= item->count;

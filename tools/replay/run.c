@@ -16,11 +16,12 @@ static void keep_wrong_value(struct krc_replay_run *run, const struct krc_event 
     enum krc_kind kind = krc_event_kind(event);
     if (run->wrong_value.code != KRC_OK ||
         (kind != KRC_KIND_NULL_ROWS && kind != KRC_KIND_FIELDS_DROPPED &&
-         kind != KRC_KIND_DELIMITER_IN_VALUE))
+         kind != KRC_KIND_DELIMITER_IN_VALUE && kind != KRC_KIND_NO_TIME))
         return;
-    int rc = krc_fail(&run->wrong_value, KRC_E_INCOMPLETE,
-                      "all records are written, but some values are null or wrong: %s%s%.700s",
-                      event->topic, *event->topic != '\0' ? ": " : "", event->message);
+    int rc =
+        krc_fail(&run->wrong_value, KRC_E_INCOMPLETE,
+                 "the replay has reached its end, but some values are null or wrong: %s%s%.700s",
+                 event->topic, *event->topic != '\0' ? ": " : "", event->message);
     krc_error_at(&run->wrong_value, event->topic, event->partition, -1, -1);
     (void)krc_error_set_kind(kind, rc, &run->wrong_value);
 }

@@ -17,7 +17,7 @@ static void check_value(const struct krc_selection *s, const char *text, size_t 
         memset(bytes, '.', size);
         for (size_t i = 0; i < len && at + i < size; i++)
             bytes[at + i] = i == wrong ? '?' : (uint8_t)text[i];
-        bool is_selected = krc_is_selected(s, &(struct krc_record){.value = {bytes, size}});
+        bool is_selected = krc_may_be_selected(s, &(struct krc_record){.value = {bytes, size}});
         ck_assert_msg(is_selected == (memmem(bytes, size, text, len) != NULL), "%s at %zu of %zu",
                       text, at, size);
     }
@@ -33,7 +33,9 @@ START_TEST(a_text_is_found_at_every_place)
         krc_config *config = krc_config_new();
         struct krc_selection *s;
         ck_assert_int_eq(krc_selection_add(config, "grep", texts[i], NULL), KRC_OK);
-        ck_assert_int_eq(krc_selection_new(&s, config, NULL), KRC_OK);
+        ck_assert_int_eq(
+            krc_selection_new(&s, &(struct krc_field_decoder_owner){.config = config}, NULL, NULL),
+            KRC_OK);
         for (size_t size = 1; size < 80; size++)
             for (size_t at = 0; at < size; at++)
                 check_value(s, texts[i], size, at);
@@ -58,12 +60,14 @@ START_TEST(each_of_many_keys_is_found_and_no_other)
     char key[32];
     for (int i = 0; i < WANTED; i++)
         ck_assert_int_eq(krc_selection_add(config, "key", key_of(key, i), NULL), KRC_OK);
-    ck_assert_int_eq(krc_selection_new(&s, config, NULL), KRC_OK);
+    ck_assert_int_eq(
+        krc_selection_new(&s, &(struct krc_field_decoder_owner){.config = config}, NULL, NULL),
+        KRC_OK);
     for (int i = 0; i < ALL; i++) {
         struct krc_record record = {.key = krc_bytes_of(key_of(key, i))};
-        ck_assert_msg(krc_is_selected(s, &record) == (i < WANTED), "key %s", key);
+        ck_assert_msg(krc_may_be_selected(s, &record) == (i < WANTED), "key %s", key);
     }
-    ck_assert(!krc_is_selected(s, &(struct krc_record){0}));
+    ck_assert(!krc_may_be_selected(s, &(struct krc_record){0}));
     krc_selection_free(s);
     krc_config_free(config);
 }

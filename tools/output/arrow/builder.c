@@ -17,6 +17,8 @@ struct krc_arrow {
     struct krc_store *store; /* of schemas; NULL: none */
     struct krc_field_decoder *decoder;
     struct krc_selection *selection;
+    struct krc_field_finder finder;
+    bool has_checked_paths;
     struct krc_census census[2];
     char **topics; /* that were previewed, sorted */
     size_t topic_count;
@@ -31,8 +33,9 @@ static int open_builder(krc_arrow *a, const krc_config *config, krc_error *error
     struct krc_field_decoder_owner owner = krc_application_as_owner(a->config);
     owner.null_advice = "; to decode each record with its own schema, use a batch's "
                         "decoded_values() in Python, or krc_decode_value in C";
-    KRC_TRY(krc_selection_new(&a->selection, config, error));
     KRC_TRY(krc_field_decoder_open(&a->decoder, &owner, error));
+    KRC_TRY(krc_selection_new(&a->selection, &owner, a->decoder, error));
+    krc_finder_open(&a->finder, krc_selection_paths(a->selection), a->decoder);
     a->rows.layout = (struct krc_layout){a->decoder, .is_portable = config->portable_columns};
     a->rows.is_dense = true;
     a->rows.is_strict = config->is_arrow_strict;
@@ -57,7 +60,12 @@ int krc_arrow_new(krc_arrow **arrow, const krc_config *config, krc_error *error)
 
 void krc_arrow_report(krc_arrow *a)
 {
+    krc_error why;
     krc_field_decoder_report(a->decoder);
+    if (a->has_checked_paths || krc_selection_check(a->selection, &why) >= 0)
+        return;
+    a->has_checked_paths = true;
+    krc_application_as_owner(a->config).note(a->config, KRC_KIND_NOT_AS_ASKED, "", why.message);
 }
 
 void krc_arrow_free(krc_arrow *a)
@@ -72,6 +80,7 @@ void krc_arrow_free(krc_arrow *a)
     free(a->topics);
     krc_field_decoder_close(a->decoder);
     krc_store_close(a->store);
+    krc_finder_close(&a->finder);
     krc_selection_free(a->selection);
     krc_config_free(a->config);
     free(a);
@@ -131,9 +140,31 @@ static int fix_columns(krc_arrow *a, krc_error *error)
 
 /* ---- Adding ---------------------------------------------------------------------------------- */
 
-static bool is_wanted(const krc_arrow *a, const struct krc_record *record)
+static bool may_be_wanted(const krc_arrow *a, const struct krc_record *record)
 {
-    return a->selection == NULL || krc_is_selected(a->selection, record);
+    return a->selection == NULL || krc_may_be_selected(a->selection, record);
+}
+
+/* Drops the records whose fields the filter rejects. */
+static int select_by_fields(krc_arrow *a, const struct krc_topic_partition *place,
+                            struct krc_record *records, size_t *count, krc_error *error)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < *count; i++) {
+        krc_finder_move(&a->finder, place, &records[i]);
+        int is_selected = krc_select_by_fields(a->selection, &a->finder, error);
+        KRC_TRY(is_selected);
+        if (krc_selection_mistakes_keys(a->selection))
+            return krc_selection_check(a->selection, error);
+        if (a->finder.unreadable != NULL && a->rows.is_strict && a->rows.hole.code == KRC_OK)
+            (void)krc_error_set_kind(
+                KRC_KIND_NULL_ROWS,
+                krc_fail(&a->rows.hole, KRC_E_CORRUPT, "%s", a->finder.unreadable), &a->rows.hole);
+        records[kept] = records[i];
+        kept += (size_t)is_selected;
+    }
+    *count = kept;
+    return KRC_OK;
 }
 
 static int remember_topic(krc_arrow *a, const char *topic, krc_error *error)
@@ -153,10 +184,12 @@ static int remember_topic(krc_arrow *a, const char *topic, krc_error *error)
 }
 
 /* Until the columns are fixed, it only counts the records' schemas. */
-static int take_slice(krc_arrow *a, const struct krc_batch_info *info,
-                      const struct krc_record *records, size_t count, krc_error *error)
+static int take_slice(krc_arrow *a, const struct krc_batch_info *info, struct krc_record *records,
+                      size_t count, krc_error *error)
 {
     struct krc_topic_partition place = {.topic = info->topic, .partition = info->partition};
+    if (a->finder.paths != NULL && a->rows.columns != NULL)
+        KRC_TRY(select_by_fields(a, &place, records, &count, error));
     struct krc_slice slice = {records, records + count, info->timestamp_type};
     if (a->rows.columns != NULL)
         return count > 0 ? krc_rows_add(&a->rows, &place, &slice, error) : KRC_OK;
@@ -187,7 +220,7 @@ static int take_spans(krc_arrow *a, const struct krc_batch_info *info, const uin
                                              .key = bytes_in(data, s->key),
                                              .value = bytes_in(data, s->value),
                                              .headers = bytes_in(data, s->headers)};
-            n += is_wanted(a, &records[n]);
+            n += may_be_wanted(a, &records[n]);
         }
         rc = take_slice(a, info, records, n, &why);
     }
@@ -223,7 +256,7 @@ static int take_batch(krc_arrow *a, krc_batch *batch, krc_error *error)
     krc_batch_info(batch, &info);
     for (size_t n = KRC_SLICE_RECORDS; rc >= 0 && n == KRC_SLICE_RECORDS;) {
         for (n = 0; n < KRC_SLICE_RECORDS && krc_next(batch, &records[n]) == 1;)
-            n += is_wanted(a, &records[n]);
+            n += may_be_wanted(a, &records[n]);
         rc = take_slice(a, &info, records, n, &why);
     }
     if (a->rows.columns != NULL)

@@ -6,6 +6,7 @@
 #define KRC_OUTPUT_COLUMNS_SHREDDER_H
 
 #include "output/columns/route.h"
+#include "output/decode/decoder.h"
 #include "output/decode/json_printer.h"
 
 /* Splits decoded values into columns.  Zero the struct once, and reuse it for each value. */

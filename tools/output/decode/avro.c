@@ -58,6 +58,7 @@ __attribute__((always_inline)) static inline void decode_integer(struct krc_deco
         krc_decoding_refuse(d, "an int has more than 32 bits");
     bool stays_number =
         type->is_of_connect && is_like_fastavro(d) && !is_time_in_python(type, number);
+    d->visitor->unit = type->unit;
     krc_visit(d,
               &(struct krc_value){stays_number ? KRC_VALUE_INTEGER : integer_types[type->logical],
                                   type->scale, .integer = number});
@@ -249,6 +250,15 @@ static void decode_fields(struct krc_decoding *d, const struct krc_avro_member *
     KRC_VISIT(d, END_RECORD);
 }
 
+static void decode_named_branch(struct krc_decoding *d, const struct krc_avro_member *branch,
+                                int depth)
+{
+    const struct krc_avro_member field = {branch->type->name, branch->type, NULL,
+                                          (uint32_t)strlen(branch->type->name), branch->index};
+    d->visitor->is_in_union = true;
+    decode_fields(d, &field, 1, depth);
+}
+
 /* An enum or a union. */
 static void decode_choice(struct krc_decoding *d, const struct krc_avro_type *type, int depth)
 {
@@ -264,11 +274,7 @@ static void decode_choice(struct krc_decoding *d, const struct krc_avro_type *ty
              is_like_fastavro(d))
         decode_member(d, member->type, depth);
     else
-        decode_fields(d,
-                      &(struct krc_avro_member){member->type->name, member->type, NULL,
-                                                (uint32_t)strlen(member->type->name),
-                                                member->index},
-                      1, depth);
+        decode_named_branch(d, member, depth);
 }
 
 void krc_decode_avro(struct krc_decoding *d, const struct krc_avro_type *type, int depth)

@@ -6,6 +6,7 @@
  */
 #include "base/clock.h"
 #include "output/decode/binding.h"
+#include "output/decode/decoder.h"
 #include "output/decode/json_printer.h"
 
 enum { JSON_KEPT_BYTES = 4 << 20 };

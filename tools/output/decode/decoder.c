@@ -357,30 +357,33 @@ bool krc_field_decoder_try(struct krc_field_decoder *d, enum krc_record_field wh
                                    &ignored) >= 0;
 }
 
-int krc_find_time(struct krc_field_decoder *d, const struct krc_bytes *path,
-                  const struct krc_topic_partition *place, const struct krc_record *record,
-                  int64_t *time_ms, krc_error *error)
+bool krc_is_searched_decoded(const struct krc_field_decoder *d, enum krc_record_field which)
 {
-    struct krc_bytes in = record->value;
-    struct krc_value_search search = krc_value_search_for(path);
+    return d != NULL && krc_rule_has_fields(which == KRC_RECORD_KEY ? &d->key : &d->value);
+}
+
+int krc_search_field(struct krc_field_decoder *d, enum krc_record_field which,
+                     const struct krc_topic_partition *place, const struct krc_record *record,
+                     struct krc_field_search *search, krc_error *error)
+{
+    struct krc_bytes in = which == KRC_RECORD_KEY ? record->key : record->value;
     struct krc_decode_task t = {
-        {krc_cursor(in.data, in.len), &search.visitor, krc_decoded_max(in.len), KRC_OK, error},
-        d != NULL && d->value.row != NULL ? &d->value : NULL,
-        d,
+        {krc_cursor(in.data, in.len), &search->visitor, krc_decoded_max(in.len), KRC_OK, error},
+        .decoder = d,
         record,
         place->topic,
         .frame.id = -1};
-    if (t.rule != NULL)
-        krc_rule_search(&t, &search);
-    else
-        krc_search_json(&search, &t.d, NULL);
+    if (!krc_is_searched_decoded(d, which)) {
+        krc_search_json(search, &t.d, NULL);
+        return krc_decoding_end(&t.d);
+    }
+    t.rule = which == KRC_RECORD_KEY ? &d->key : &d->value;
+    krc_rule_search(&t, search);
     int rc = krc_decoding_end(&t.d);
     end_task(&t);
-    *time_ms = rc == KRC_OK ? search.time_ms : -1;
-    if (rc == KRC_OK || rc == KRC_E_CORRUPT)
-        return KRC_OK;
-    suggest_framing(&t, rc);
-    if (t.rule != NULL)
+    if (rc < 0)
+        suggest_framing(&t, rc);
+    if (rc < 0 && rc != KRC_E_CORRUPT)
         explain(error, t.rule, place, record);
     return rc;
 }

@@ -136,14 +136,16 @@ int krc_decode_field(struct krc_field_decoder *decoder, enum krc_record_field wh
                      struct krc_visitor *visitor, struct krc_decoded_field *field,
                      krc_error *error) KRC_MUST_USE;
 
-/*
- * Sets `*time_ms` to the time at `path` (time_search.h) in the record's value, or to -1.  A value that
- * `decoder` does not decode is read as JSON, and `decoder` may be NULL.  Errors are as in
- * krc_decode_field.
- */
-int krc_find_time(struct krc_field_decoder *decoder, const struct krc_bytes *path,
-                  const struct krc_topic_partition *place, const struct krc_record *record,
-                  int64_t *time_ms, krc_error *error) KRC_MUST_USE;
+/* Returns whether a search decodes the key or value.  Otherwise it reads the bytes as JSON, and so it
+ * does with a string.  `decoder` may be NULL, also in the next function. */
+bool krc_is_searched_decoded(const struct krc_field_decoder *decoder, enum krc_record_field which);
+
+/* Runs a search on a key or value that is not null.  KRC_E_CORRUPT: the data is unreadable.  Other
+ * errors are as in krc_decode_field. */
+struct krc_field_search;
+int krc_search_field(struct krc_field_decoder *decoder, enum krc_record_field which,
+                     const struct krc_topic_partition *place, const struct krc_record *record,
+                     struct krc_field_search *search, krc_error *error) KRC_MUST_USE;
 
 /* ---- What is missing in the result: output/decode/faults.c ------------------------------------ */
 

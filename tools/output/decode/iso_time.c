@@ -37,7 +37,8 @@ bool krc_take_fraction_ms(const char **p, int64_t *ms)
     return true;
 }
 
-/* Z, UTC, +hh, +hh:mm or +hhmm, perhaps after a space, or nothing: minutes east of Greenwich. */
+/* Z, UTC, +hh, +hh:mm or +hhmm, perhaps after a space, or nothing: minutes east of Greenwich.  Java
+ * appends the zone's name in brackets. */
 static bool take_zone(const char **p, int *minutes)
 {
     if ((*p)[0] == ' ' && (*p)[1] != '\0')
@@ -46,16 +47,18 @@ static bool take_zone(const char **p, int *minutes)
         *p += strlen(*p);
     int hour, minute = 0, sign = **p == '-' ? -1 : 1;
     *minutes = 0;
-    if (take(p, 'Z') || **p == '\0')
+    if (**p == '\0')
         return true;
-    if (!take(p, '+') && !take(p, '-'))
-        return false;
-    if (!take_digits(p, 2, &hour))
-        return false;
-    bool has_minutes = take(p, ':') || **p != '\0';
-    if ((has_minutes && !take_digits(p, 2, &minute)) || hour > 18 || minute > 59)
-        return false;
-    *minutes = sign * (60 * hour + minute);
+    if (!take(p, 'Z')) {
+        if ((!take(p, '+') && !take(p, '-')) || !take_digits(p, 2, &hour))
+            return false;
+        bool has_minutes = take(p, ':') || (**p != '\0' && **p != '[');
+        if ((has_minutes && !take_digits(p, 2, &minute)) || hour > 18 || minute > 59)
+            return false;
+        *minutes = sign * (60 * hour + minute);
+    }
+    if (**p == '[' && strchr(*p, ']') != NULL)
+        *p = strchr(*p, ']') + 1;
     return true;
 }
 
@@ -63,8 +66,12 @@ static bool take_date(const char **p, struct tm *tm)
 {
     int month_days[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
     int year, month;
-    if (!take_digits(p, 4, &year) || !take(p, '-') || !take_digits(p, 2, &month) || !take(p, '-') ||
-        !take_digits(p, 2, &tm->tm_mday))
+    if (!take_digits(p, 4, &year))
+        return false;
+    char sign = **p;
+    bool has_signs = take(p, '-') || take(p, '/');
+    if (!take_digits(p, 2, &month) || (has_signs && !take(p, sign)) ||
+        !take_digits(p, 2, &tm->tm_mday) || (!has_signs && **p != 'T'))
         return false;
     month_days[1] += (year % 4 == 0 && year % 100 != 0) || year % 400 == 0;
     tm->tm_year = year - 1900;
@@ -72,15 +79,19 @@ static bool take_date(const char **p, struct tm *tm)
     return month >= 1 && month <= 12 && tm->tm_mday >= 1 && tm->tm_mday <= month_days[month - 1];
 }
 
-/* Thh:mm[:ss[.f...]] and the zone.  SQL prints a space for the T. */
+/* Thh:mm[:ss[.f...]] and the zone.  SQL prints a space for the T, log4j a comma for the point, and
+ * the basic format no colons. */
 static bool take_time(const char **p, struct tm *tm, int64_t *fraction_ms, int *minutes)
 {
-    if (!(take(p, 'T') || take(p, ' ')) || !take_digits(p, 2, &tm->tm_hour) || !take(p, ':') ||
-        !take_digits(p, 2, &tm->tm_min))
+    if (!(take(p, 'T') || take(p, ' ')) || !take_digits(p, 2, &tm->tm_hour))
         return false;
-    if (take(p, ':') && !take_digits(p, 2, &tm->tm_sec))
+    bool has_colons = take(p, ':');
+    if (!take_digits(p, 2, &tm->tm_min))
         return false;
-    if (take(p, '.') && !krc_take_fraction_ms(p, fraction_ms))
+    bool has_seconds = has_colons ? take(p, ':') : **p >= '0' && **p <= '9';
+    if (has_seconds && !take_digits(p, 2, &tm->tm_sec))
+        return false;
+    if ((take(p, '.') || take(p, ',')) && !krc_take_fraction_ms(p, fraction_ms))
         return false;
     return take_zone(p, minutes) && tm->tm_hour <= 23 && tm->tm_min <= 59 && tm->tm_sec <= 59;
 }
@@ -102,8 +113,8 @@ bool krc_parse_iso_time(const char *text, int64_t *ms)
     int64_t fraction_ms = 0;
     int minutes = 0;
     const char *p = text;
-    if (!take_date(&p, &tm) ||
-        (*p != '\0' && (!take_time(&p, &tm, &fraction_ms, &minutes) || *p != '\0')))
+    if (!take_date(&p, &tm) || (*p != '\0' && strcmp(p, "Z") != 0 &&
+                                (!take_time(&p, &tm, &fraction_ms, &minutes) || *p != '\0')))
         return false;
     *ms = (seconds_since_1970(&tm) - 60 * minutes) * 1000 + fraction_ms;
     return true;

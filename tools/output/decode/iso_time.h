@@ -7,8 +7,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Parses YYYY-MM-DD[Thh:mm[:ss[.f...]][ZONE]] into milliseconds since 1970.  A blank may replace the
- * T.  A time without a zone is in UTC. */
+/* Parses YYYY-MM-DD[Thh:mm[:ss[.f...]][ZONE]] into milliseconds since 1970.  docs/reference/fields.md
+ * lists the other spellings.  A time without a zone is in UTC. */
 bool krc_parse_iso_time(const char *text, int64_t *ms);
 
 /* Reads the digits after a decimal point as milliseconds, and truncates the rest. */

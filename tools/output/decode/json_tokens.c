@@ -201,6 +201,24 @@ static struct krc_json_number without_zeros(struct krc_json_number n)
     return n;
 }
 
+/* Takes the last digit.  Before the first one, there are zeros. */
+static uint8_t take_last_digit(struct krc_bytes *digits)
+{
+    digits->len -= digits->len > 0 && digits->data[digits->len - 1] == '.';
+    return digits->len > 0 ? digits->data[--digits->len] : '0';
+}
+
+bool krc_json_same_number(struct krc_json_number a, struct krc_json_number b)
+{
+    a = without_zeros(a);
+    b = without_zeros(b);
+    bool is_same = a.count != SIZE_MAX && b.count != SIZE_MAX && a.exponent == b.exponent &&
+                   (a.is_negative == b.is_negative || a.digits.len == 0);
+    while (is_same && (a.digits.len > 0 || b.digits.len > 0))
+        is_same = take_last_digit(&a.digits) == take_last_digit(&b.digits);
+    return is_same;
+}
+
 static bool to_magnitude(struct krc_json_number n, uint64_t *magnitude)
 {
     bool overflows = n.exponent < 0 || n.count > NUMBER_DIGITS_MAX;

@@ -112,6 +112,9 @@ struct krc_json_number {
 /* Reads a number.  The caller must have skipped the blanks before it. */
 struct krc_json_number krc_json_take_number(struct krc_cursor *in);
 
+/* Compares two numbers exactly. */
+bool krc_json_same_number(struct krc_json_number a, struct krc_json_number b);
+
 /* Whether `real`, printed with as many digits, is the same number. */
 bool krc_json_is_kept(const struct krc_json_number *number, double real);
 

@@ -289,17 +289,17 @@ static void decode_protobuf(struct krc_decode_task *t)
     KRC_VISIT(d, END_RECORD);
 }
 
-void krc_rule_search(struct krc_decode_task *t, struct krc_value_search *search)
+bool krc_rule_has_fields(const struct krc_decode_rule *rule)
 {
-    void (*decode)(struct krc_decode_task *) = t->rule->row->decode;
-    if (decode == decode_avro)
-        krc_search_avro(search, &t->d, find_avro(t));
-    else if (decode == decode_bare_avro)
-        krc_search_avro(search, &t->d, t->rule->schema);
-    else if (decode == decode_typed_json)
+    return rule->row != NULL && rule->row->decode != decode_string;
+}
+
+void krc_rule_search(struct krc_decode_task *t, struct krc_field_search *search)
+{
+    if (t->rule->row->decode == decode_typed_json)
         krc_search_json(search, &t->d, find_json_shape(t));
     else
-        decode(t);
+        t->rule->row->decode(t);
 }
 
 /* Of a type without a schema, by its name. */

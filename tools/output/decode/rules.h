@@ -7,8 +7,8 @@
 
 #include "output/decode/catalog.h"
 #include "output/decode/envelope.h"
+#include "output/decode/field_search.h"
 #include "output/decode/json_schema.h"
-#include "output/decode/time_search.h"
 #include "output/decode/writer_ids.h"
 
 enum { KRC_SETTING_SIZE = 100 };
@@ -76,12 +76,15 @@ struct krc_decode_type {
 /* Returns whether the rule is avro:FILE. */
 bool krc_rule_has_avro_file(const struct krc_decode_rule *rule);
 
+/* Returns whether the rule decodes the data as anything but a string. */
+bool krc_rule_has_fields(const struct krc_decode_rule *rule);
+
 /* Sets a rule from `text`, the value of decode.key or decode.value. */
 int krc_rule_set(struct krc_field_decoder *decoder, struct krc_decode_rule *rule, const char *text,
                  krc_error *error) KRC_MUST_USE;
 
 /* Reads the data as the rule's `decode` does, but only for the search, which is the task's visitor. */
-void krc_rule_search(struct krc_decode_task *t, struct krc_value_search *search);
+void krc_rule_search(struct krc_decode_task *t, struct krc_field_search *search);
 
 /* Adapts the rule to an existing output.  `begun` starts with the output's stored setting. */
 void krc_rule_continue(struct krc_decode_rule *rule, const char *begun);

@@ -98,6 +98,11 @@ struct krc_visitor {
     int (*visit_fields)(struct krc_visitor *visitor, const struct krc_value *values, size_t count,
                         krc_error *error);
     enum krc_value_dialect dialect;
+    /* Avro's decoder announces here what only the schema knows of the next value: the unit of an
+     * integer (as in struct krc_type), and that a RECORD only names the branch of a union.  A visitor
+     * that reads them also clears them. */
+    const char *unit;
+    bool is_in_union;
 };
 
 /* The most for any record.  A consumer's Protobuf may always use all of it, because each absent field

@@ -7,7 +7,7 @@
 
 #include "consumer/source/source.h"
 #include "output/columns/slice.h"
-#include "output/decode/json_printer.h"
+#include "output/decode/decoded_record.h"
 #include "archive/spool.h"
 #include "output/targets/stream.h"
 

@@ -12,7 +12,7 @@
 
 #include "base/buffer.h"
 #include "base/timestamp_type.h"
-#include "output/decode/json_printer.h"
+#include "output/decode/decoded_record.h"
 #include "output/encoders/json_encoding.h"
 
 /* Makes the beginning of all lines of a partition: `{"topic":…,"partition":…,"offset":`. */

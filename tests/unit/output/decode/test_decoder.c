@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "base/bytes.h"
-#include "output/decode/json_printer.h"
+#include "output/decode/decoded_record.h"
 #include "tests/support/run.h"
 #include "tests/support/tempdir.h"
 

@@ -1,0 +1,41 @@
+/*
+ * Writes the fields of records as rows of CSV.
+ */
+#include "output/csv_columns.h"
+
+#include "output/encoders/csv.h"
+
+static int add_cell(struct krc_buffer *out, int column, struct krc_bytes text, krc_error *error)
+{
+    KRC_TRY(krc_buffer_append(out, ",", column > 0, error));
+    return krc_csv_field(out, text, error);
+}
+
+int krc_csv_columns_begin(struct krc_csv_columns *c, struct krc_paths *paths, const char *list,
+                          struct krc_buffer *out, krc_error *error)
+{
+    KRC_TRY(c->count = krc_paths_take_list(paths, list, "--columns", c->paths, error));
+    for (int i = 0; i < c->count; i++)
+        KRC_TRY(add_cell(out, i, krc_bytes_of(paths->list[c->paths[i]].text), error));
+    return krc_buffer_append(out, "\r\n", 2, error);
+}
+
+/* Readers skip an empty line, so a row of one missing field has an empty text. */
+int krc_csv_columns_add_row(struct krc_csv_columns *c, struct krc_field_finder *finder,
+                            const char *time, struct krc_buffer *out, krc_error *error)
+{
+    int changes = 0;
+    for (int i = 0; i < c->count; i++) {
+        struct krc_bytes text;
+        krc_sightings_add(&c->sightings, finder, c->paths[i]);
+        KRC_TRY(krc_finder_text(finder, c->paths[i], &text, error));
+        if (finder->paths->list[c->paths[i]].root == KRC_PATH_TIMESTAMP && time != NULL)
+            text = krc_bytes_of(time);
+        int change =
+            add_cell(out, i, c->count == 1 && text.data == NULL ? krc_bytes_of("") : text, error);
+        KRC_TRY(change);
+        changes |= change;
+    }
+    KRC_TRY(krc_buffer_append(out, "\r\n", 2, error));
+    return changes;
+}

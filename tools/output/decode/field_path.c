@@ -1,0 +1,148 @@
+/*
+ * Parses the paths of fields.
+ */
+#include "output/decode/field_path.h"
+
+#include "output/decode/json_tokens.h"
+
+static const char *const root_names[KRC_PATH_ROOTS] = {"key",       "value",  "headers",  "topic",
+                                                       "partition", "offset", "timestamp"};
+
+struct path_parser {
+    struct krc_cursor in;
+    struct krc_arena *arena;
+    struct krc_path_step steps[KRC_PATH_STEPS_MAX];
+    krc_error *error;
+};
+
+static bool take_sign(struct krc_cursor *in, uint8_t sign)
+{
+    bool is_next = in->p < in->end && *in->p == sign;
+    in->p += is_next;
+    return is_next;
+}
+
+static struct krc_bytes take_plain_name(struct krc_cursor *in)
+{
+    struct krc_bytes name = {in->p, strcspn((const char *)in->p, ".[,=!")};
+    in->p += name.len;
+    in->failed |= name.len == 0;
+    return name;
+}
+
+static int take_name(struct path_parser *p, struct krc_path_step *step)
+{
+    struct krc_buffer unescaped = {0};
+    struct krc_bytes name = {0};
+    int rc = KRC_OK;
+    if (*p->in.p == '"')
+        rc = krc_json_take_string(&p->in, &unescaped, &name, p->error);
+    else
+        name = take_plain_name(&p->in);
+    *step = (struct krc_path_step){{(const uint8_t *)krc_arena_text(p->arena, name), name.len}, -1};
+    krc_buffer_free(&unescaped);
+    return rc >= 0 && step->name.data == NULL ? krc_fail_nomem(p->error, name.len) : rc;
+}
+
+/* Takes .name, ."name", ["name"] or [index]; as in jq, a dot may precede a bracket. */
+static int take_step(struct path_parser *p, struct krc_path_step *step)
+{
+    uint64_t index = 0;
+    (void)take_sign(&p->in, '.');
+    if (!take_sign(&p->in, '['))
+        return take_name(p, step);
+    if (*p->in.p == '"') {
+        KRC_TRY(take_name(p, step));
+    } else {
+        p->in.failed |= krc_json_take_digits(&p->in, &index) > 18;
+        *step = (struct krc_path_step){.index = (int64_t)index};
+    }
+    p->in.failed |= !take_sign(&p->in, ']');
+    return KRC_OK;
+}
+
+/* Returns what to do about a path that is not valid, or NULL. */
+static const char *judge(const struct path_parser *p, const struct krc_path *path)
+{
+    if (path->root == KRC_PATH_ROOTS)
+        return "begin it with key or value, as in value.user.id, or use topic, partition, offset, "
+               "timestamp or headers.NAME";
+    if (path->count == KRC_PATH_STEPS_MAX)
+        return "use fewer than 100 names and indexes";
+    if (p->in.failed || strchr(",=!", *p->in.p) == NULL)
+        return "continue it with .NAME, [INDEX] from 0, or [\"NAME\"] for a name that contains one "
+               "of .[,=!";
+    if (path->root == KRC_PATH_HEADERS && (path->count != 1 || p->steps->name.data == NULL))
+        return "name one header, as in headers.trace or headers[\"trace.id\"]";
+    return path->root > KRC_PATH_HEADERS && path->count > 0 ? "only a key or a value has fields"
+                                                            : NULL;
+}
+
+static bool is_same_path(const struct krc_path *a, const struct krc_path *b)
+{
+    bool is_same = a->root == b->root && a->count == b->count;
+    for (int i = 0; is_same && i < a->count; i++)
+        is_same =
+            a->steps[i].index == b->steps[i].index &&
+            (a->steps[i].index >= 0 || krc_bytes_compare(a->steps[i].name, b->steps[i].name) == 0);
+    return is_same;
+}
+
+static int add_path(struct krc_paths *paths, struct krc_path path, struct krc_bytes text,
+                    const char *flag, krc_error *error)
+{
+    for (int i = 0; i < paths->count; i++)
+        if (is_same_path(&paths->list[i], &path))
+            return i;
+    if (paths->count == KRC_PATHS_MAX)
+        return krc_fail(error, KRC_E_INVALID, "too many paths with %s: use at most %d", flag,
+                        KRC_PATHS_MAX);
+    size_t size = (size_t)path.count * sizeof *path.steps;
+    void *steps = krc_arena_take(&paths->arena, size + 1);
+    if (steps == NULL || (path.text = krc_arena_text(&paths->arena, text)) == NULL)
+        return krc_fail_nomem(error, size + text.len);
+    path.steps = memcpy(steps, path.steps, size);
+    paths->of_root[path.root] |= KRC_PATH_BIT(paths->count);
+    paths->list[paths->count] = path;
+    return paths->count++;
+}
+
+int krc_paths_take(struct krc_paths *paths, const char **text, const char *flag, krc_error *error)
+{
+    const char *first = *text + strspn(*text, " ");
+    struct path_parser p = {krc_cursor((const uint8_t *)first, strlen(first)), &paths->arena,
+                            .error = error};
+    struct krc_path path = {.steps = p.steps};
+    const struct krc_bytes root = take_plain_name(&p.in);
+    while (path.root < KRC_PATH_ROOTS &&
+           krc_bytes_compare(root, krc_bytes_of(root_names[path.root])) != 0)
+        path.root++;
+    while (!p.in.failed && path.count < KRC_PATH_STEPS_MAX && (*p.in.p == '.' || *p.in.p == '['))
+        KRC_TRY(take_step(&p, &p.steps[path.count++]));
+    const char *advice = judge(&p, &path);
+    if (advice != NULL)
+        return krc_fail(error, KRC_E_INVALID, "invalid path in %s \"%.*s\": %s", flag,
+                        (int)krc_least((int64_t)strcspn(first, "="), 200), first, advice);
+    *text = (const char *)p.in.p;
+    return add_path(paths, path, (struct krc_bytes){root.data, (size_t)(*text - first)}, flag,
+                    error);
+}
+
+int krc_paths_take_list(struct krc_paths *paths, const char *text, const char *flag,
+                        uint8_t indexes[KRC_PATHS_MAX], krc_error *error)
+{
+    for (int count = 0; count < KRC_PATHS_MAX; text++) {
+        int index = krc_paths_take(paths, &text, flag, error);
+        KRC_TRY(index);
+        indexes[count++] = (uint8_t)index;
+        if (*text == '\0')
+            return count;
+        if (*text != ',')
+            return krc_fail(error, KRC_E_INVALID,
+                            "%s takes only paths and commas: write a name that contains %c as "
+                            "[\"NAME\"]",
+                            flag, *text);
+    }
+    return krc_fail(error, KRC_E_INVALID, "too many paths with %s: use at most %d", flag,
+                    KRC_PATHS_MAX);
+}

@@ -1,0 +1,174 @@
+/*
+ * Refuses a new output if its paths lead nowhere, because the output would remember them.
+ *
+ * It reads with a consumer and a decoder of its own, until it has seen the fields, which is usually at
+ * the first record.  What it cannot read proves nothing: the replay will report why.
+ */
+#include "base/vec.h"
+#include "output/decode/sightings.h"
+#include "output/read_ahead.h"
+#include "output/time_field.h"
+#include "scan/scan.h"
+
+enum { NEWEST_OFFSETS = 100 };
+
+struct path_check {
+    const struct krc_output *out;
+    struct krc_scan scan;
+    struct krc_offset_query *logs; /* the start and the end of each partition */
+    size_t count;
+    struct krc_field_decoder *decoder;
+    struct krc_selection *selection; /* NULL: the time field is checked */
+    struct krc_field_finder finder;
+    int64_t bytes_left;
+    struct krc_sightings times;
+    bool has_decoder_failed;
+};
+
+static void ignore_note(void *arg, enum krc_kind kind, const char *topic, const char *text)
+{
+    (void)arg, (void)kind, (void)topic, (void)text;
+}
+
+/* ---- Records --------------------------------------------------------------------------------- */
+
+/* Returns 1 once nothing is left to prove. */
+static int examine(struct path_check *c, krc_error *error)
+{
+    const struct krc_paths *paths = c->finder.paths;
+    if (c->selection != NULL) {
+        KRC_TRY(krc_selection_survey(c->selection, &c->finder, error));
+        return krc_selection_is_proven(c->selection);
+    }
+    for (int i = 0; i < paths->count && paths->list[i].root != KRC_PATH_TIMESTAMP; i++) {
+        KRC_TRY(krc_finder_find(&c->finder, i, error));
+        krc_sightings_add(&c->times, &c->finder, i);
+    }
+    return c->times.present != 0;
+}
+
+static int examine_batch(void *arg, void *owner, krc_batch *batch,
+                         const struct krc_batch_info *info, krc_error *error)
+{
+    struct path_check *c = arg;
+    const struct krc_topic_partition place = {.topic = info->topic, .partition = info->partition};
+    int rc = 0;
+    (void)owner;
+    for (struct krc_record record; rc == 0 && krc_next(batch, &record) == 1;) {
+        krc_finder_move(&c->finder, &place, &record);
+        c->bytes_left -= (int64_t)(record.key.len + record.value.len);
+        rc = examine(c, error);
+    }
+    c->has_decoder_failed = rc < 0;
+    return rc == 0 && c->bytes_left < 0 ? KRC_SCAN_ENOUGH : rc;
+}
+
+/* ---- Partitions ------------------------------------------------------------------------------ */
+
+static int add_log(struct path_check *c, const char *topic, int32_t partition, krc_error *error)
+{
+    for (int i = 0; i < 2; i++) {
+        KRC_TRY(KRC_GROW(c->logs, c->count, error));
+        c->logs[c->count++] = (struct krc_offset_query){
+            topic, partition, .kind = i == 0 ? KRC_LOG_START_OFFSET : KRC_LAST_STABLE_OFFSET};
+    }
+    return KRC_OK;
+}
+
+/* A member has only the names of its topics. */
+static int list_logs(struct path_check *c, krc_error *error)
+{
+    const krc_replay_options *o = &c->out->options;
+    struct krc_partition p;
+    for (size_t i = 0; i < o->partition_count; i++)
+        KRC_TRY(add_log(c, o->partitions[i].topic, o->partitions[i].partition, error));
+    for (size_t i = 0; o->partition_count == 0 && i < o->topic_count; i++) {
+        if (o->topics[i][0] != '^')
+            KRC_TRY(krc_load_topics(c->scan.handle, &o->topics[i], 1, error));
+        for (size_t k = 0; krc_source_partition(c->scan.handle, k, &p); k++)
+            if (strcmp(p.topic, o->topics[i]) == 0)
+                KRC_TRY(add_log(c, o->topics[i], p.partition, error));
+    }
+    return c->count > 0 ? krc_list_offsets(c->scan.handle, c->logs, c->count, error) : KRC_OK;
+}
+
+static int read_logs(struct path_check *c, bool are_newest, krc_error *error)
+{
+    const krc_replay_options *o = &c->out->options;
+    krc_scan_clear(&c->scan);
+    for (size_t i = 0; i < c->count; i += 2) {
+        const struct krc_offset_query *start = &c->logs[i], *end = start + 1;
+        int64_t from = are_newest               ? end->offset - NEWEST_OFFSETS
+                       : o->partition_count > 0 ? o->partitions[i / 2].start
+                                                : 0;
+        from = krc_greatest(from, start->offset);
+        if (start->offset >= 0 && from < end->offset)
+            KRC_TRY(krc_scan_add(&c->scan, start->topic, start->partition, from, end->offset, NULL,
+                                 error));
+    }
+    return krc_scan_run(&c->scan, error);
+}
+
+/* ---- The checks ------------------------------------------------------------------------------ */
+
+static int check_time_field(struct path_check *c, krc_error *error)
+{
+    const struct krc_time_field *field = c->out->time_field;
+    krc_finder_open(&c->finder, krc_time_field_paths(field), c->decoder);
+    c->bytes_left = c->out->commit_interval;
+    int rc = read_logs(c, false, error);
+    c->bytes_left = INT64_MAX;
+    if (rc >= 0 && c->times.present == 0)
+        rc = read_logs(c, true, error);
+    krc_finder_close(&c->finder);
+    if (rc < 0 || c->times.present != 0 || c->times.absent == 0)
+        return rc < 0 ? rc : KRC_OK;
+    return krc_fail(error, KRC_E_INVALID,
+                    "neither the first nor the newest records have --time-field %s: %s",
+                    krc_time_field_text(field), krc_sightings_advice(&c->times));
+}
+
+/* A condition may be about a rare field, so all records count. */
+static int check_selection(struct path_check *c, const struct krc_field_decoder_owner *owner,
+                           krc_error *error)
+{
+    KRC_TRY(krc_selection_new(&c->selection, owner, c->decoder, error));
+    krc_finder_open(&c->finder, krc_selection_paths(c->selection), c->decoder);
+    c->bytes_left = INT64_MAX;
+    int rc = read_logs(c, false, error);
+    if (rc >= 0 && !krc_selection_is_proven(c->selection))
+        rc = read_logs(c, true, error);
+    krc_finder_close(&c->finder);
+    return rc < 0 ? rc : krc_selection_check(c->selection, error);
+}
+
+static int check(struct path_check *c, krc_error *error)
+{
+    static const struct krc_scan_ops ops = {.batch = examine_batch};
+    const struct krc_field_decoder_owner owner = {c->out->config, .note = ignore_note};
+    c->scan = (struct krc_scan){.ops = &ops, .arg = c};
+    KRC_TRY(krc_field_decoder_open(&c->decoder, &owner, error));
+    KRC_TRY(krc_field_decoder_use_store(c->decoder, NULL, error));
+    KRC_TRY(krc_open_own_consumer(&c->scan.handle, c->out->config, error));
+    KRC_TRY(list_logs(c, error));
+    if (c->out->time_field != NULL)
+        KRC_TRY(check_time_field(c, error));
+    return krc_selection_is_proven(c->out->selection) ? KRC_OK : check_selection(c, &owner, error);
+}
+
+int krc_output_check_paths(const struct krc_output *out, krc_error *error)
+{
+    struct path_check c = {.out = out};
+    krc_error why;
+    if (out->time_field == NULL && krc_selection_is_proven(out->selection))
+        return KRC_OK;
+    int rc = check(&c, &why);
+    krc_scan_clear(&c.scan);
+    krc_close(c.scan.handle);
+    krc_selection_free(c.selection);
+    krc_field_decoder_close(c.decoder);
+    free(c.logs);
+    bool matters = (rc == KRC_E_INVALID && c.count > 0) || rc == KRC_E_NOMEM ||
+                   rc == KRC_E_INTERRUPTED || (c.has_decoder_failed && !out->options.follow);
+    return matters ? krc_return(rc, &why, error) : KRC_OK;
+}
