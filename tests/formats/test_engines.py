@@ -138,7 +138,7 @@ def tables(tmp_path_factory):
             records, values = zip(*case(topic), strict=True)
             copies = 1 if case in (long_strings, many_pages) else 40
             topic.write(*([it] for it in records[:5]), records * copies, per_batch=40_000)
-            topic.replay("--portable", "--rotate", 1)
+            topic.replay("--portable", "--rotate", 1, status=3 if case is extremes else 0)
             if os.environ.get("CONTROL"):
                 for file in topic.out.rglob("*.parquet"):
                     pyarrow.parquet.write_table(pyarrow.parquet.read_table(file), file)

@@ -172,9 +172,12 @@ def test_nothing_is_inferred(topic):
     assert decoded(topic, [text.encode() for text in texts]) == texts
 
 
-@pytest.mark.parametrize("flags", [[], ["--portable", "--registry", ""]])
+@pytest.mark.parametrize("flags", [[], ["--portable"]])
 def test_text_without_portable_or_a_registry(topic, flags):
-    said = topic.write([topic.json(object_of(a=INTEGER))({"a": 1})]).replay(*flags)
+    topic.write([topic.json(object_of(a=INTEGER))({"a": 1})])
+    if flags:
+        topic.registry.url = ""
+    said = topic.replay(*flags)
     assert (query(topic), topic.registry.asked) == (['{"a":1}'], [])
     assert ("JSON without a schema gets no columns" in said) == bool(flags)
 

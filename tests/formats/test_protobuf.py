@@ -73,7 +73,7 @@ def test_damaged_messages_are_decoded_or_kept(tmp_path, samples):
     assert 1000 < len(failed) < 9000 and f"{len(failed)} values could not be decoded" in said
     assert all(base64.b64decode(row["valueBase64"]) == data for row, data in failed)
     assert "libprotobuf" not in said
-    assert len(by_duckdb(to_parquet(tmp_path, values, ALL))) == len(values)
+    assert len(by_duckdb(to_parquet(tmp_path, values, ALL, status=3))) == len(values)
 
 
 def test_columns(tmp_path, samples):
@@ -175,7 +175,7 @@ def test_files_that_registries_do_not_store(tmp_path):
         messages = [fill(rng, new()) for _ in range(30)]
         assert [{"a": canonical(message)} for message in messages] == by_registry(
             tmp_path, f'syntax = "proto3"; import "{file.name}"; message A {{ {name} a = 1; }}',
-            [b"\0" + nested(1, message.SerializeToString()) for message in messages])
+            [b"\0" + nested(1, message.SerializeToString()) for message in messages], status=0)
 
 
 def test_unknown_fields_are_reported_and_kept(tmp_path):
@@ -199,7 +199,7 @@ def test_indexes_count_the_messages_in_a_registrys_text(tmp_path):
 
 def test_a_descriptor_in_the_registry(tmp_path):
     text = base64.b64encode(Order().customer.DESCRIPTOR.file.serialized_pb).decode()
-    assert by_registry(tmp_path, text, [b"\0\x0a\1a"]) == [{"name": "a"}]
+    assert by_registry(tmp_path, text, [b"\0\x0a\1a"], status=0) == [{"name": "a"}]
 
 
 @pytest.mark.parametrize("text, why", [

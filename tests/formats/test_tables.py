@@ -285,7 +285,7 @@ def test_an_earlier_run_is_not_outvoted(topic, type):
     first, other = stray_and_usual(topic, type)
     topic.write([first]).replay("--portable", *EACH)
     topic.write([first], [first], [other] * 500, per_batch=500)
-    said = topic.replay("--portable", *EACH, status=3)
+    said = topic.replay("--portable", *EACH, status=3 if type == "avro" else 0)  # JSON stays text
     assert "get no columns, because the archive began with another type" in said
     assert len({pyarrow.parquet.read_schema(it).field("value").type
                 for it in parquet_files(topic.out)}) == 1
@@ -375,7 +375,8 @@ def test_no_record_fails_a_query_of_the_others(topic, form):
 def test_an_id_of_8_bytes_names_its_property(topic):
     topic.write([bytes(4) + topic.avro("int")(1)]).replay("-q", status=3)
     assert "needs decode.frame" in query(topic, "value_error")[0]
-    assert b"needs decode.frame" in krc("read", "-qJ", "-d", topic.logs, *topic.decode).stdout
+    shown = krc("read", "-qJ", "-d", topic.logs, *topic.decode, status=3).stdout
+    assert b"needs decode.frame" in shown
     topic.registry.authorization = "secret"
     assert "needs decode.frame" in topic.replay("-q", to="refused", status=1)
 

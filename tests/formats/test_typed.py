@@ -141,8 +141,8 @@ def test_versions_widen_the_columns(tmp_path, avro):
     assert [row["value_schema_id"] for row in rows] == [value and value[4] for value in values]
     assert rows[3]["value_error"] == 'the type is "Refund", but the columns are for "a.Order"'
     assert rows[8]["value_error"] is None
-    for until in 3, 6, 9, 12:
-        replay(tmp_path, values, *flags, "--until", until, to="steps", per_batch=3)
+    for until, status in (3, 0), (6, 3), (9, 0), (12, 3):
+        replay(tmp_path, values, *flags, "--until", until, to="steps", per_batch=3, status=status)
     assert contents(tmp_path / "steps") == contents(tmp_path / "out")
 
 
@@ -259,7 +259,7 @@ def test_quiet_still_warns_of_a_value_without_a_column(tmp_path, avro):
     assert run.stderr == (b"krc: t: some rows have null in place of a field of their value: "
                           b"value_bytes has the data, and value_error says why\n")
     assert select("value_bytes", parquet_files(tmp_path / "out")) == [None] * 3 + [text] * 2
-    said = krc("read", "-q", "-J", "-d", tmp_path / "logs", "--decode", "json").stderr
+    said = krc("read", "-q", "-J", "-d", tmp_path / "logs", "--decode", "json", status=3).stderr
     assert b"5 values could not be decoded" in said
 
 
