@@ -106,15 +106,25 @@ def test_duckdb_reads_the_columns_and_agrees(documents, tmp_path):
     _, texts, logs = documents
     words = "read", "-qd", logs, "--csv", "--columns=offset,value.a[1]", "--where=value.b=7.50"
     (tmp_path / "a.csv").write_bytes(krc(*words).stdout)
-    query = "SELECT \"offset\"::INT, \"value.a[1]\" IS NULL FROM read_csv(?, all_varchar = true)"
+    query = 'SELECT "offset"::INT, "value.a[1]" IS NULL FROM read_csv(?, all_varchar = true)'
     found = connect().execute(query, [str(tmp_path / "a.csv")]).fetchall()
     query = """SELECT i - 1, coalesce(text->>'$.a[1]', '') = ''
-               FROM unnest(?) WITH ORDINALITY AS t(text, i) WHERE (text->>'$.b') = '7.5' ORDER BY i"""
+               FROM unnest(?) WITH ORDINALITY AS t(text, i)
+               WHERE (text->>'$.b') = '7.5' ORDER BY i"""
     assert found and found == connect().execute(query, [texts]).fetchall()
 
 
 def test_numbers_are_compared_with_all_their_digits(tmp_path):
-    numbers = ["9007199254740993", "9007199254740992", "1.50", "15e-1", "-0", "0.0", '"1.50"', "150"]
+    numbers = [
+        "9007199254740993",
+        "9007199254740992",
+        "1.50",
+        "15e-1",
+        "-0",
+        "0.0",
+        '"1.50"',
+        "150",
+    ]
     logs = write_log(tmp_path, [Record(b'{"n":%s}' % number.encode()) for number in numbers])
     cases = {"9007199254740993": [0], "1.5": [2, 3], "1.50": [2, 3, 6], "0": [4, 5], "1.5e2": [7]}
     assert {text: offsets(logs, f"--where=value.n={text}") for text in cases} == cases
@@ -138,7 +148,9 @@ def test_the_other_parts_of_a_record(tmp_path):
 def test_avro(topic):
     inner = record("shop.Inner", t="long", day=logical("int", "date"))
     either = ["null", "string", inner]
-    schema = record("R", u=either, m={"type": "map", "values": array(["int", "shop.Inner"])}, z="int")
+    schema = record(
+        "R", u=either, m={"type": "map", "values": array(["int", "shop.Inner"])}, z="int"
+    )
     one = {"t": 5, "day": 1}
     write = topic.avro(schema)
     topic.write([write({"u": u, "m": {"k": [3, one]}, "z": 9}) for u in (one, "s", None)])
@@ -157,11 +169,14 @@ def test_avro(topic):
 
 def test_protobuf(topic):
     write = topic.protobuf(
-        'import "google/protobuf/timestamp.proto"; message M { int64 big_id = 1; repeated A rows = 2;'
+        'import "google/protobuf/timestamp.proto"; '
+        "message M { int64 big_id = 1; repeated A rows = 2;"
         "map<string, int32> m = 3; } message A { google.protobuf.Timestamp at = 1; string s = 2; }"
     )
     rows = field(2, field(2, b"x")) + field(2, field(1, field(1, 60)))
-    topic.write([write(field(1, 2**60) + rows + field(3, field(1, b"k") + field(2, 4))), write(b"")])
+    topic.write(
+        [write(field(1, 2**60) + rows + field(3, field(1, b"k") + field(2, 4))), write(b"")]
+    )
     shown = krc("read", "-qd", topic.logs, *topic.decode).stdout.decode().splitlines()
     name = next(iter(json.loads(shown[0])))
     paths = f"value.{name},value.rows[1].at,value.rows[0],value.m.k"
@@ -191,7 +206,12 @@ def mixed(tmp_path):
 def test_unreadable_data_gives_status_3(mixed, tmp_path):
     assert offsets(mixed, "--where=value.a!=1", status=3) == [2, 3]
     assert offsets(mixed, "--where=value.a!=1", "--where=key!=1") == [2, 3]
-    assert table(mixed, "key,value.a", status=3)[1:] == [["0", "1"], ["1", ""], ["2", ""], ["3", "2"]]
+    assert table(mixed, "key,value.a", status=3)[1:] == [
+        ["0", "1"],
+        ["1", ""],
+        ["2", ""],
+        ["3", "2"],
+    ]
     assert table(mixed, "value.a", "--where=key=3") == [["value.a"], ["2"]]
     for to in tmp_path / "out", f"sqlite:{tmp_path}/out.db":
         for status in 3, 0:
@@ -203,7 +223,9 @@ def test_python(mixed, tmp_path):
     properties = {"log.dirs": mixed, "record.filter": "where=value.a=2"}
     with pytest.raises(OSError, match="value at offset 1: not valid JSON"):
         pyarrow.table(package.read(properties, "t"))
-    assert pyarrow.table(package.read(properties, "t", allow_loss=True))["offset"].to_pylist() == [3]
+    assert pyarrow.table(package.read(properties, "t", allow_loss=True))["offset"].to_pylist() == [
+        3
+    ]
     with pytest.raises(package.errors.IncompleteError):
         package.replay(properties, "t", to=tmp_path / "out")
     assert offsets(tmp_path / "out") == [3]
@@ -225,7 +247,16 @@ def test_a_misspelt_path(tmp_path):
 
 @pytest.mark.parametrize(
     "text",
-    ["id=1", "value.a", "value.a>=1", "value.a==1", "value.[=1", "value[-1]=1", 'value["a=1', "value[0]x=1"]
+    [
+        "id=1",
+        "value.a",
+        "value.a>=1",
+        "value.a==1",
+        "value.[=1",
+        "value[-1]=1",
+        'value["a=1',
+        "value[0]x=1",
+    ]
     + ["headers=1", "topic.a=1", "value..a=1", "value.a!1", "value" + ".a" * 100 + "=1", ""],
 )
 def test_invalid_conditions(mixed, tmp_path, text):

@@ -375,7 +375,9 @@ def count_lines(out):
 def test_the_recipe_for_debezium(tmp_path):
     def change(op, before, after, name="sold_at"):
         rows = [None if days is None else {name: days * 86400 * 10**6} for days in (before, after)]
-        return json.dumps({"op": op, "before": rows[0], "after": rows[1], "source": source}).encode()
+        return json.dumps(
+            {"op": op, "before": rows[0], "after": rows[1], "source": source}
+        ).encode()
 
     source = {"ts_ms": TIME}
     values = [change("r", None, DAYS - 9), change("c", None, DAYS - 1), change("d", DAYS - 2, None)]
