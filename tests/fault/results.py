@@ -40,9 +40,14 @@ def tables(database, wal, journal):
         raise Wrong(f"the store is damaged: {error}") from error
 
 
+def group_of(state):
+    """Each run has a directory of its own, whose path a replay commits as metadata."""
+    return re.sub(r"output=[^;]*/disk/", "output=disk/", state.offsets)
+
+
 def exact(state):
     """Every byte of every file, every row of the store, and the group's offsets."""
-    files, result = dict(state.files), {"group": state.offsets}
+    files, result = dict(state.files), {"group": group_of(state)}
     points = sorted(path for path in files if re.search(r"/_krc/points/.*\.json$", path))
     for path, data in state.files:
         if path.endswith(".db"):

@@ -486,7 +486,9 @@ static int inspect(struct admin_run *r, const char *topic)
     KRC_TRY(krc_options_set(r->repeated, "read-max", "5", &r->error));
     KRC_TRY(krc_admin_measure_lag(r->logs, r->parsed, r->repeated, &r->lags, &r->error));
     KRC_TRY(krc_options_select(r->selection, topic, KRC_ALL_PARTITIONS, &r->error));
-    KRC_TRY(krc_admin_compare(r->logs, r->target, r->selection, &r->compared, &r->error));
+    int rc = krc_admin_compare(r->logs, r->target, r->selection, &r->compared, &r->error);
+    if (rc < 0 && strstr(r->error.message, "compared with itself") == NULL) /* in a cluster */
+        return rc;
     return krc_admin_list_transactions(r->logs, r->selection, &r->transactions, &r->error);
 }
 

@@ -106,7 +106,8 @@ static void consume(krc *consumer, bool is_whole)
     for (int64_t last = 0; (rc = krc_poll(consumer, 0, &batch)) == 1; krc_release(batch))
         for (; krc_next(batch, &record) == 1; last = record.offset)
             must(record.offset >= last);
-    must(fuzz_succeeded(rc, krc_last_error(consumer)) || !is_whole);
+    /* A sound archive may have a later history, or a stuck transaction. */
+    must(fuzz_succeeded(rc, krc_last_error(consumer)) || rc == KRC_E_INCOMPLETE || !is_whole);
     while (krc_event_next(consumer, &event) == 1)
         must(event.type != KRC_EVENT_LOST || !is_whole);
 }

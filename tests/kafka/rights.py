@@ -43,7 +43,7 @@ COMMANDS = {
     "read --commit": ("read USER -t t -e -g GROUP --commit -f %o,", "^10,.*,49,$", "t,0,50"),
     "read --join": ("read USER -t t -c 40 -g GROUP --join -f %o,", "^10,.*,49,$", "t,0,50"),
     "replay --join": ("replay USER -t t -g GROUP --join --to DIR", "", "t,0,50"),
-    "replay --commit": ("replay USER -t t -g GROUP --commit --to DIR", "", UNCHANGED),
+    "replay --commit": ("replay USER -t t -g GROUP --commit --to DIR", "", "t,0,50"),
     "topics": ("topics USER -t t -J", '"lastStableOffset":50', UNCHANGED),
     "offsets at": ("offsets at USER -t t", r"\b50\b", UNCHANGED),
     "offsets list": ("offsets list USER -t t -g GROUP -J", '"lag":40,', UNCHANGED),
@@ -219,7 +219,6 @@ class Rights:
     def check_further(self):
         parts = {"DescribeConfigs on the topic": self.check_configs,
                  "Read on the topic": self.check_bounds,
-                 "Read on the group": self.check_noting,
                  "Describe on all transactional ids": self.check_ids}
         check("the further rights of the page",
               differ(list(parts), [row[0] for row in tables()[1]]))
@@ -255,14 +254,6 @@ class Rights:
         self.run(describer, line).expect(0).expect_word("open transactions of topic copy")
         check("a report with Read", None if b"copy-0" in self.run(reader, line).expect(0).out
               .partition(b"id='transactions'")[2].partition(b"</section>")[0] else "none is open")
-
-    def check_noting(self, commands):
-        for command in commands:
-            line = COMMANDS[command][0]
-            self.run(self.user({"TOPIC": "Read"}), line).expect(0).expect_word("group: grant Read")
-            name = self.user({"TOPIC": "Read", "GROUP": "Read"})
-            self.run(name, line).expect(0)
-            check(f"{command}, offsets", differ(["t,0,50"], [self.offsets(name)]))
 
     def check_hidden_group(self):
         """A dry run shows the plan, unless the group was named."""

@@ -91,6 +91,7 @@ class Transactions:
             self.helper("send", "t", partition, 0, 4, 8)
         self.helper("overlap", "t", 2)
         self.known = next(row for row in listed(*self.source) if row["partition"] == 0)
+        self.helper("trim", "t", 3, 13)  # a recent record before them would prove them young
         self.hanging = [
             produce(self.broker.bootstrap, "t", 3, STRANGER, 0, age_ms=16 * 60_000),
             produce(self.broker.bootstrap, "t", 3, self.known["producerId"],
@@ -206,8 +207,8 @@ class Transactions:
         """krc aborts what hangs, and nothing else; Kafka's tool shows what is left."""
         self.helper("create", "u", 1)
         known, old, new = self.known["producerId"], STRANGER + 1, STRANGER + 2
-        for producer, epoch, age_ms in ((known, self.known["producerEpoch"], 0),
-                                        (old, 3, 3_600_000), (new, 0, 0)):
+        for producer, epoch, age_ms in ((old, 3, 3_600_000),
+                                        (known, self.known["producerEpoch"], 0), (new, 0, 0)):
             produce(self.broker.bootstrap, "u", 0, producer, epoch, age_ms)
 
         def left():
@@ -222,7 +223,7 @@ class Transactions:
         done = run(*abort, "-t", "u:0", "-J", "--execute").expect(0).expect_word(
             f"left out the transaction of producer {new}")
         check("what krc has aborted", differ(
-            [known, old], [json.loads(line)["producerId"] for line in done.out.splitlines()]))
+            [old, known], [json.loads(line)["producerId"] for line in done.out.splitlines()]))
         check("the youngest is left", differ([new], left()))
         run(*abort, "-t", "u:0", "--start-offset", 2, "--include-open", "--execute").expect(0)
         check("nothing is left", differ([], left()))
@@ -268,7 +269,8 @@ def check_txns():
         stuck.begin()
         attempt("txns: why a consumer is stuck", stuck.check_answers)
         attempt("txns: the way out", stuck.check_way_out)
-        produce(broker.bootstrap, "stuck", 3, STRANGER + 3, 0, age_ms=3_600_000)
+        offset = produce(broker.bootstrap, "stuck", 3, STRANGER + 3, 0, age_ms=3_600_000)
+        helper("trim", "stuck", 3, offset)
         attempt("txns: stuck behind a hanging transaction", stuck.check_hanging)
         it.produce()
         for part in (it.check_open, it.check_producers, it.check_listed, it.check_described,

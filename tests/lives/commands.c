@@ -231,6 +231,8 @@ static void hear_finding(void *arg, const struct krc_finding *finding)
     if (strcmp(finding->name, "not-consistent") == 0 && finding->topic != NULL &&
         strstr(finding->message, "cannot follow") != NULL)
         command->is_stuck[*finding->topic - 'a'] = true;
+    if (strcmp(finding->name, "target-weaker") == 0 && strstr(finding->message, "in the standby"))
+        command->has_expired_early[*finding->topic - 'a'] = true;
     if (finding->severity >= KRC_FINDING_UNPROVEN)
         complain(command, finding->message);
 }

@@ -41,10 +41,11 @@ struct command {
     bool is_interrupted;
     int64_t begun_ms;
     int status;
-    char complaint[600];                   /* the first */
-    bool blames[TOPICS];                   /* a finding about this topic has spoiled the status */
-    bool is_stuck[TOPICS];                 /* a standby has named it as unable to follow */
-    bool blames_group;                     /* a finding about the group has spoiled the status */
+    char complaint[600];            /* the first */
+    bool blames[TOPICS];            /* a finding about this topic has spoiled the status */
+    bool is_stuck[TOPICS];          /* a standby has named it as unable to follow */
+    bool has_expired_early[TOPICS]; /* a standby's retention has deleted records that are needed */
+    bool blames_group;              /* a finding about the group has spoiled the status */
     int later_history[TOPICS][PARTITIONS]; /* that a warning of READ names; 0: none */
     bool is_equal[TOPICS][PARTITIONS];     /* from COMPARE */
     int64_t checked_ms, files;             /* from STATUS */

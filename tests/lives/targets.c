@@ -181,6 +181,15 @@ static void note_followed_topic(int topic, const struct topic *before)
         .was_unlimited = model.topics[topic].has_retention ? f->was_unlimited : CERTAIN};
 }
 
+static bool has_deleted_records(int topic)
+{
+    const struct topic *has = &standby.written.topics[topic];
+    bool has_deleted = false;
+    for (int i = 0; i < has->partitions; i++)
+        has_deleted |= has->logs[i].start > 0;
+    return has_deleted;
+}
+
 static void run_standby(struct command *restore)
 {
     const struct state before = standby.written;
@@ -190,8 +199,10 @@ static void run_standby(struct command *restore)
     trace_state("fresh", &restored);
     trace_state("standby", &standby.written);
     for (int topic = 0; topic < TOPICS; topic++) {
-        names_any |= restore->is_stuck[topic];
-        blames_others |= restore->blames[topic] && !restore->is_stuck[topic];
+        bool is_named = restore->is_stuck[topic] ||
+                        (restore->has_expired_early[topic] && has_deleted_records(topic));
+        names_any |= is_named;
+        blames_others |= restore->blames[topic] && !is_named;
     }
     if (restore->status != (names_any ? INCOMPLETE : DONE) || blames_others ||
         restore->blames_group)

@@ -156,7 +156,7 @@ def test_a_partition_has_expired_only_in_the_source(life):
     life.run()
     life.cluster.tell("trim", "sales", 0, life.end_of(0))
     life.mirror("sales")
-    life.migrate()
+    life.migrate(status=3)
     life.load_rows(life.obey(*life.refuses("could not prove"), status=3).stderr)
     assert life.goes_on()
 

@@ -423,9 +423,9 @@ START_TEST(replays_with_requests_in_flight)
         teardown_set("group.id", "g");
         teardown_set("commit.to.group", "true");
         serve_hold(apis[i]);
-        /* a failed commit to the group is only a note */
-        ck_assert_int_eq(replay(&notes), apis[i] == KRC_API_METADATA ? KRC_E_TIMEOUT : KRC_OK);
-        ck_assert_int_eq(notes > 0, apis[i] != KRC_API_METADATA);
+        ck_assert_int_eq(replay(&notes), KRC_E_TIMEOUT);
+        ck_assert_int_eq(strstr(teardown.error.message, "no longer committed") != NULL,
+                         apis[i] != KRC_API_METADATA);
         ck_assert_int_ge(serve_requests(apis[i]), 1);
         teardown_end();
     }

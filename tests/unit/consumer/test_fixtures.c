@@ -420,9 +420,9 @@ START_TEST(times_with_damaged_companions)
             damage_files(topic, 0, ALL_SUFFIXES, (enum damage)(DAMAGES - round));
         krc *handle = consume_open(tempdir_path("data"), NULL);
         for (int i = 0; i < 24; i++) {
-            int64_t offset;
-            ck_assert_int_eq(krc_offset_for_time(handle, topic->name, 0, times[i], &offset, &error),
-                             KRC_OK);
+            int64_t offset = -1;
+            int rc = krc_offset_for_time(handle, topic->name, 0, times[i], &offset, &error);
+            ck_assert_int_eq(rc, strncmp(topic->name, "v0", 2) == 0 ? KRC_E_UNSUPPORTED : KRC_OK);
             if (round == 0)
                 offsets[i] = offset;
             ck_assert_int_eq(offset, offsets[i]);
