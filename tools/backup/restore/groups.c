@@ -69,8 +69,9 @@ static int check_first_unread(krc_restore *r, const struct krc_restore_topic *t,
     bool is_purged = krc_saved_is_purged(&t->saved, t->name);
     if (row->offset >= lacks_until || start >= lacks_until || (start < 0 && !is_purged))
         return KRC_OK;
-    return KRC_REPORT(
-        r, NOT_CONSISTENT, KRC_IN_PARTITION(t->name, row->partition, .group = row->group),
+    return krc_report(
+        &r->findings, is_purged ? KRC_FOUND_NOT_CONSISTENT : KRC_FOUND_RESTORE_UNPROVEN,
+        KRC_IN_PARTITION(t->name, row->partition, .group = row->group), r->error,
         "group %s skips records of %s-%d: it was at offset %lld, but the backup begins at %lld",
         row->group, t->name, (int)row->partition, (long long)row->offset,
         (long long)part->saved_from);
