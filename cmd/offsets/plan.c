@@ -33,8 +33,8 @@ void offsets_report_range(const krc_plan *plan)
             cmd_say("%s-%" PRId32 ": cannot check offset %" PRId64 " against the log: %s", c->topic,
                     c->partition, c->new_offset, c->warning);
         else if (c->status != KRC_CHANGE_BEHIND && c->new_offset < c->wanted_offset)
-            cmd_remark("%s-%" PRId32 ": the shift stops at the end of the log, %" PRId64, c->topic,
-                       c->partition, c->new_offset);
+            cmd_remark("%s-%" PRId32 ": the new offset stops at the end of the log, %" PRId64,
+                       c->topic, c->partition, c->new_offset);
         last = c->warning != NULL && strstr(c->warning, "not authorized") != NULL ? c->warning : "";
     }
 }

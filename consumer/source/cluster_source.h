@@ -74,8 +74,10 @@ struct krc_unstable_end {
     int64_t high;    /* the high watermark when that end was found; 0: nothing is left to check */
     int64_t seen_ms; /* when that was */
     int64_t deadline_ms; /* until when the reader waits for open transactions; 0: not set yet */
-    int64_t
-        first_high; /* `high` when the deadline was set; later transactions are not waited for */
+    /* Later records are not waited for.  It is `high` when the deadline was set, and then, once, when
+     * the transactions of that moment have ended, so that all their records count. */
+    int64_t horizon;
+    bool has_final_horizon;
     struct krc_hidden_search *search;
     int64_t hidden_to; /* older records up to this offset were not read; 0: there are none */
 };

@@ -73,9 +73,12 @@ static void note_unstable_end(struct krc_cluster_source *s)
     u->seen_ms = s->fetch->fetching->link->now_ms;
     if (u->deadline_ms == 0) {
         u->deadline_ms = u->seen_ms + s->base.config->window_wait_ms;
-        u->first_high = s->fetch->high_watermark;
+        u->horizon = s->fetch->high_watermark;
+    } else if (!u->has_final_horizon && s->present_end >= u->horizon) {
+        u->has_final_horizon = true;
+        u->horizon = s->fetch->high_watermark;
     }
-    u->high = krc_least(s->fetch->high_watermark, u->first_high);
+    u->high = krc_least(s->fetch->high_watermark, u->horizon);
 }
 
 /*

@@ -15,7 +15,7 @@ from ._native import lib
 from ._stats import Stats
 from ._types import (EARLIEST, NO_END, STORED, Event, EventType, Kind, Progress, ReplayResult,
                      until_time)
-from ._window import announce_future, bound, is_time, range_shortfalls, window_starts
+from ._window import SHORT_RANGE, announce_future, bound, is_time, range_shortfalls, window_starts
 
 FORMATS = ("jsonl", "raw", "segment", "parquet")
 COMPRESSIONS = (None, "gzip", "zstd", "lz4", "none")
@@ -127,12 +127,14 @@ def name_partitions(options: _native.ReplayOptions, properties: Properties, file
     """False if it was stopped."""
     without_offsets = {**properties, "offset.store.file": "", "enable.auto.commit": False,
                        "commit.to.group": False}
-    with Consumer(borrowed(without_offsets, "read"), config_file=file) as source:
+    own = Findings() if findings is None else findings
+    known = own.count(SHORT_RANGE)
+    with Consumer(borrowed(without_offsets, "read"), config_file=file, findings=own) as source:
         rows = [_native.ReplayPartition(text(topic), partition, integer(first), until)
                 for (topic, partition), first in starts_of(source, topics, start, until, stop)]
         if rows and (absent := absent_partitions(source, topics, until, findings)) is not None:
             on_event(absent)
-        for shortfall in range_shortfalls(source, findings):
+        for shortfall in range_shortfalls(own, known):
             on_event(shortfall)
     options.partitions = (_native.ReplayPartition * len(rows))(*rows)
     options.partition_count = len(rows)

@@ -1,5 +1,6 @@
 """The bounds of read() and replay(), which may be times."""
 
+import logging
 import time
 from collections.abc import Iterator, Sequence
 from datetime import datetime, timedelta, timezone
@@ -10,9 +11,10 @@ from ._consumer import Consumer
 from ._findings import Findings
 from ._handle import exclusive
 from ._native import lib
-from ._types import STORED, Event, Kind, until_time
+from ._types import STORED, Account, Event, EventType, Kind, until_time
 
 FUTURE_SECONDS = 10  # an earlier end is waited for in silence
+SHORT_RANGE = "window-unproven"
 OFFSET_FOR_TIME = 4  # of enum krc_offset_kind
 
 
@@ -60,10 +62,8 @@ def window_starts(
     return [query.offset for query in queries]
 
 
-def range_shortfalls(source: Consumer, findings: Findings | None) -> Iterator[Event]:
+def range_shortfalls(findings: Findings, since: int) -> Iterator[Event]:
     """What window_starts() has found missing, for a consumer that does not read the range."""
-    while (event := source._next_event()) is not None:
-        if event.kind is Kind.WINDOW_UNPROVEN:
-            if findings is not None:
-                lib.krc_findings_add_event(findings._pointer, source._event)
-            yield event
+    for found in [one for one in findings if one.name == SHORT_RANGE][since:]:
+        yield Event(EventType.NOTE, found.topic or "", found.partition, None, None,
+                    Account(*[0] * 8), found.message, Kind.WINDOW_UNPROVEN, logging.WARNING)

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "archive/reading/view.h"
 #include "backup/points/catalog.h"
 #include "backup/points/run_record.h"
 #include "consumer/private.h"
@@ -43,6 +44,14 @@ static int choose_near_point(void *arg, int64_t id, krc_error *error)
     return id < w->start_ms;
 }
 
+static bool has_several_histories(const struct krc_manifest *backup)
+{
+    for (size_t i = 0; i < backup->history_count; i++)
+        if (krc_has_later_records(&backup->histories[i]))
+            return true;
+    return false;
+}
+
 static int read_runs_and_points(struct krc_backup_window *w, krc_error *error)
 {
     struct krc_storage *storage = w->backup->storage;
@@ -56,7 +65,7 @@ static int read_runs_and_points(struct krc_backup_window *w, krc_error *error)
     if (rc < 0 || (rc == 0 && !w->backup->settings.is_backup))
         return rc;
     w->saved_ms = saved_ms;
-    if (w->kind == KRC_KIND_WINDOW_UNPROVEN)
+    if (w->kind == KRC_KIND_WINDOW_UNPROVEN || has_several_histories(w->backup))
         KRC_TRY(krc_points_each(storage, KRC_LAST_POINT, choose_near_point, w, error));
     for (struct krc_saved_point *p = w->points; p < w->points + KRC_NEAR_POINTS; p++)
         KRC_TRY(p->id > 0 ? krc_point_try_logs(p, storage, p->id, error) : KRC_OK);

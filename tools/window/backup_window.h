@@ -16,8 +16,9 @@ enum krc_near_point {
 };
 
 struct krc_backup_window {
-    int64_t until;      /* as in krc_assign */
-    enum krc_kind kind; /* of the notes; only KRC_KIND_WINDOW_UNPROVEN consults restore points */
+    int64_t until; /* as in krc_assign */
+    enum krc_kind
+        kind; /* of the notes; others than KRC_KIND_WINDOW_UNPROVEN rarely need restore points */
     void (*report)(void *arg, const struct krc_event *note);
     void *arg;
     /* The checks use the remaining fields, which describe the last backup and start that they got. */

@@ -5,11 +5,12 @@ import random
 import shutil
 import time
 
+import krc
 import pytest
 from logs import BUILD
 from logs import krc as command
 from scripted import Scripted
-from test_windows import HOUR, T0, Topic, offsets_in
+from test_windows import HOUR, T0, Topic, moment, offsets_in
 
 each_way = pytest.mark.parametrize("way", ["read", "replay"])
 
@@ -107,7 +108,10 @@ def test_a_restore_spoils_only_the_windows_that_have_later_records(t, way):
     assert t.saved(way, start, saved) == ([0, 1], False)
     assert t.saved(way, idle, saved) == ([], False)
     assert t.saved(way, start, end) == ([0, 1], True) and "archive.history=2" in t.said
+    assert t.saved(way, "-1h", saved) == ([0, 1], False)
     assert t.saved(way, start, "-0s") == ([0, 1], True)
+    with pytest.raises(krc.errors.IncompleteError, match="archive.history=2"):
+        krc.replay({"log.dirs": t.backup}, "t", to=next(t.outputs), start=moment(start))
     command("read", "-tt", "-d", t.backup, f"-o@{start}", status=3)
 
 

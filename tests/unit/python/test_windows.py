@@ -130,15 +130,28 @@ def test_the_wait_outlasts_a_new_leader(t):
     assert t.export("read", T0, T0 + 1, elect_and_commit) == ([0, 1], False)
 
 
-@pytest.mark.parametrize("way", WAYS)
-def test_the_wait_is_not_for_the_next_transaction_of_a_backfill(t, way):
-    def begin_another_and_commit():
-        t.produce(T0, 8)
-        t.finish(7)
-
-    t.produce(T0)
+def test_the_wait_ends_although_backfills_keep_overlapping(t):
     t.produce(T0, 7)
-    assert t.export(way, T0, T0 + 1, begin_another_and_commit) == ([0, 1], False)
+    words = KRC, "read", "-qtt", "-b", t.address, f"-o@{T0}", f"--until=@{T0 + 1}", "-f%o "
+    with subprocess.Popen(words, stdout=subprocess.PIPE) as run:
+        for producer in itertools.takewhile(lambda _: run.poll() is None, itertools.count(7)):
+            t.produce(T0, producer + 1)
+            t.finish(producer)
+            time.sleep(0.02)
+        got = [*map(int, run.stdout.read().split())]
+    assert run.returncode == 0 and got and got == [*t.times][:len(got)]
+
+
+def test_the_wait_is_for_all_records_of_a_transaction(t):
+    def commit_behind_another():
+        t.produce(T0 + 99, 8)
+        t.produce(T0, 7)
+        t.finish(7)
+        time.sleep(0.5)
+        t.finish(8, commits=False)
+
+    t.produce(T0, 7)
+    assert t.export("read", T0, T0 + 1, commit_behind_another) == ([0, 2], False)
 
 
 def test_an_end_to_come_waits_when_it_has_come(t):
