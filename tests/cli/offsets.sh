@@ -330,7 +330,7 @@ expect 0 "$plan
 default txns-open 0 100 0" "$unchecked
 $dry" reset --store "$db" -t txns-open --shift-by -1000
 expect 0 "$plan
-default txns-open 0 100 199" "krc: txns-open-0: the shift stops at the end of the log, 199
+default txns-open 0 100 199" "krc: txns-open-0: the new offset stops at the end of the log, 199
 $dry" reset --store "$db" -t txns-open --shift-by 1000 -d "$LOGS"
 expect 1 '' 'krc: partition 5 of topic txns-open: the group has no committed offset there' \
     reset --store "$db" -t txns-open:5 --shift-by 1

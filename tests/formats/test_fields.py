@@ -182,9 +182,9 @@ def test_protobuf(topic):
     paths = f"value.{name},value.rows[1].at,value.rows[0],value.m.k"
     assert table(topic.logs, paths, *topic.decode)[1:] == [
         [str(2**60), "1970-01-01T00:01:00Z", '{"s":"x"}', "4"],
-        [""] * 4,
+        ["0", "", "", ""],
     ]
-    assert table(topic.logs, "value", *topic.decode)[1:] == [[text] for text in shown]
+    assert offsets(topic.logs, f"--where=value.{name}=0", *topic.decode) == [1]
     assert offsets(topic.logs, f"--where=value.{name}={2**60}", *topic.decode) == [0]
 
 
@@ -231,6 +231,21 @@ def test_python(mixed, tmp_path):
     assert offsets(tmp_path / "out") == [3]
 
 
+def test_rejected_records_do_not_choose_the_columns(topic):
+    click = topic.avro(record("Click", kind="string"))({"kind": "click"})
+    order = record("Order", kind="string", id="int")
+    ordered = topic.avro(order)({"kind": "order", "id": 5})
+    topic.write([Record(click, b"1")] * 50 + [Record(ordered, b"2")])
+    properties = {"log.dirs": topic.logs, "schema.registry.url": topic.registry.url}
+    properties |= {"decode.value": "avro", "decode.key": "json"}
+    for term in "where=value.kind=order", "key=2":
+        rows = pyarrow.table(package.read(properties | {"record.filter": term}, "t"))
+        assert rows["value"].to_pylist() == [{"kind": "order", "id": 5}]
+    (file := topic.work / "order.avsc").write_text(json.dumps(order))
+    decode = "--decode=key=json", f"--decode=value=avro:{file}"
+    krc("replay", "-d", topic.logs, "--to", topic.out, "--key=2", *decode)
+
+
 def test_a_misspelt_path(tmp_path):
     values = [b'{"id":1}'] * 500 + [b'{"rare":1}'] + [b'{"id":1}'] * 500
     logs, out = write_log(tmp_path / "logs", [*map(Record, values)]), tmp_path / "out"
@@ -275,6 +290,9 @@ def test_a_decoded_key(tmp_path):
     logs = write_log(tmp_path / "a", [Record(b"", n.to_bytes(4, "big")) for n in (7, 42)])
     assert offsets(logs, "--key=42", "--decode=key=i") == [1]
     assert offsets(logs, "-Xrecord.filter=key=%00%00%00%07", "--decode=key=i") == [0]
+    logs = write_log(tmp_path / "c", [Record(b"", b' "ab"')])
+    for key in "ab", '"ab"':
+        assert offsets(logs, "--key", key, "--decode=key=json") == [0]
     logs = write_log(tmp_path / "b", [Record(b"1", b'{"id": %d}' % n) for n in (7, 42)])
     for command in ["read"], ["replay", "--to", tmp_path / "out"]:
         done = krc(*command, "-d", logs, "--key=42", "--decode=json", status=None)

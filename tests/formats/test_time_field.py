@@ -91,6 +91,8 @@ FIELDS = {
     '"20231114"': DAY,
     "20231114221320": HOUR,
     '"20231114221320123"': HOUR,
+    '"20231114221320.123"': HOUR,
+    '"20231114221320123456"': HOUR,
     "20231314221320": "2611-02-08 17",
     '"1700000000.648"': HOUR,
     '"2023-11-14 22:13:20,157"': HOUR,
@@ -323,7 +325,7 @@ def test_the_first_path_with_a_time_decides(tmp_path):
         return json.dumps(fields).encode()
 
     cases = [(value(a=TIME, b="2023-11-14"), HOUR), (value(a="?", b="2023-11-14"), DAY)]
-    cases += [(value(a=None, b=None), OWN), (None, OWN)]
+    cases += [(value(a=None, b=None), OWN), (value(b=None), OWN), (None, OWN)]
     assert assert_hours(tmp_path, cases, path="value.a,value.b") == ""
     cases += [(value(), OWN), (b"?", OWN)]
     assert assert_hours(tmp_path, cases, path="value.a, value.b,timestamp") == ""
@@ -346,6 +348,27 @@ def test_a_misspelt_path_is_refused(tmp_path):
     assert b"spelling" in krc(*replay, "value.tiem,timestamp", status=2).stderr
     assert not out.exists()
     krc(*replay, "value.payload.t,timestamp")  # only the newest record has it
+
+
+def test_only_selected_records_count_in_the_check(tmp_path):
+    clicks, refund = [Record(b'{"a":1}', b"c")] * 500, Record(b'{"t":%d}' % TIME, b"r")
+    logs = write_log(tmp_path / "logs", [*clicks, refund, *clicks])
+    replay = "replay", "-d", logs, "--to", tmp_path / "out", "--partition-by=hour", "--rotate=1KB"
+    krc(*replay, "--key=r", "--time-field=value.a", status=2)
+    krc(*replay, "--key=r", "--time-field=value.t")
+    assert hours_in(tmp_path / "out") == [HOUR]
+
+
+@pytest.mark.parametrize("flags", [[], ["--follow"], ["--join", "-gg"]])
+def test_mistakes_are_refused_in_a_cluster_too(tmp_path, flags):
+    with Scripted(BUILD / "tests/backup/cluster") as brokers:
+        brokers.tell("create t 2")
+        brokers.tell("produce t 1 0", TIME, '{"id":1} {"t":1700000000}')
+        replay = "replay", "-b", brokers.address, "-tt", "--to", tmp_path / "out", *flags
+        krc(*replay, "--partition-by=day", "--time-field=value.u", status=2, timeout=60)
+        krc(*replay, "--where=value.u=1", status=2, timeout=60)
+        krc(*replay, "--key=1", "--decode=json", status=2, timeout=60)
+    assert not (tmp_path / "out").exists()
 
 
 def test_a_follower_warns_again_at_each_tenfold_count(tmp_path):

@@ -10,6 +10,7 @@
 #include "output/arrow/export.h"
 #include "output/columns/levels.h"
 #include "output/columns/rows.h"
+#include "output/decode/decoded_record.h"
 #include "tests/fuzz/fuzz.h"
 
 enum { PORTABLE = 4, LISTED = 8, RECORDS_MAX = 16 };

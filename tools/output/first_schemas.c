@@ -63,8 +63,10 @@ static void find_first_id(const struct krc_sink *sink, enum krc_record_field whi
                           struct krc_item item)
 {
     const struct krc_output *out = sink->output;
+    krc_error ignored; /* the sink meets it, too */
     for (struct krc_record record; krc_item_next_record(&item, &record);)
-        if ((out->selection == NULL || krc_may_be_selected(out->selection, &record)) &&
+        if (krc_select_record(out->selection, out->decoder, sink->place, &record, true, &ignored) ==
+                1 &&
             krc_field_decoder_try(out->decoder, which, sink->place->topic, &record))
             return;
 }

@@ -152,9 +152,9 @@ static inline int krc_sink_next_record(struct krc_sink *sink, struct krc_item *i
 {
     const struct krc_output *out = sink->output;
     for (; krc_item_next_record(item, record); sink->filtered++) {
-        int rc = out->selection == NULL
-                     ? 1
-                     : krc_select_record(out->selection, out->decoder, sink->place, record, error);
+        int rc = out->selection == NULL ? 1
+                                        : krc_select_record(out->selection, out->decoder,
+                                                            sink->place, record, false, error);
         if (rc != 0)
             return rc;
     }

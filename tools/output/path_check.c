@@ -18,7 +18,7 @@ struct path_check {
     struct krc_offset_query *logs; /* the start and the end of each partition */
     size_t count;
     struct krc_field_decoder *decoder;
-    struct krc_selection *selection; /* NULL: the time field is checked */
+    struct krc_selection *selection; /* NULL: there is no filter */
     struct krc_field_finder finder;
     int64_t bytes_left;
     struct krc_sightings times;
@@ -36,10 +36,16 @@ static void ignore_note(void *arg, enum krc_kind kind, const char *topic, const 
 static int examine(struct path_check *c, krc_error *error)
 {
     const struct krc_paths *paths = c->finder.paths;
-    if (c->selection != NULL) {
+    const struct krc_record *record = c->finder.record;
+    if (!paths->reads_times) {
         KRC_TRY(krc_selection_survey(c->selection, &c->finder, error));
         return krc_selection_is_proven(c->selection);
     }
+    int is_selected =
+        krc_select_record(c->selection, c->decoder, c->finder.place, record, true, error);
+    if (is_selected != 1)
+        return is_selected;
+    c->bytes_left -= (int64_t)(record->key.len + record->value.len);
     for (int i = 0; i < paths->count && paths->list[i].root != KRC_PATH_TIMESTAMP; i++) {
         KRC_TRY(krc_finder_find(&c->finder, i, error));
         krc_sightings_add(&c->times, &c->finder, i);
@@ -56,7 +62,6 @@ static int examine_batch(void *arg, void *owner, krc_batch *batch,
     (void)owner;
     for (struct krc_record record; rc == 0 && krc_next(batch, &record) == 1;) {
         krc_finder_move(&c->finder, &place, &record);
-        c->bytes_left -= (int64_t)(record.key.len + record.value.len);
         rc = examine(c, error);
     }
     c->has_decoder_failed = rc < 0;
@@ -80,8 +85,12 @@ static int list_logs(struct path_check *c, krc_error *error)
 {
     const krc_replay_options *o = &c->out->options;
     struct krc_partition p;
-    for (size_t i = 0; i < o->partition_count; i++)
-        KRC_TRY(add_log(c, o->partitions[i].topic, o->partitions[i].partition, error));
+    for (size_t i = 0; i < o->partition_count; i++) {
+        const char *topic = o->partitions[i].topic;
+        if (i == 0 || strcmp(topic, o->partitions[i - 1].topic) != 0)
+            KRC_TRY(krc_load_topics(c->scan.handle, &topic, 1, error));
+        KRC_TRY(add_log(c, topic, o->partitions[i].partition, error));
+    }
     for (size_t i = 0; o->partition_count == 0 && i < o->topic_count; i++) {
         if (o->topics[i][0] != '^')
             KRC_TRY(krc_load_topics(c->scan.handle, &o->topics[i], 1, error));
@@ -129,10 +138,8 @@ static int check_time_field(struct path_check *c, krc_error *error)
 }
 
 /* A condition may be about a rare field, so all records count. */
-static int check_selection(struct path_check *c, const struct krc_field_decoder_owner *owner,
-                           krc_error *error)
+static int check_selection(struct path_check *c, krc_error *error)
 {
-    KRC_TRY(krc_selection_new(&c->selection, owner, c->decoder, error));
     krc_finder_open(&c->finder, krc_selection_paths(c->selection), c->decoder);
     c->bytes_left = INT64_MAX;
     int rc = read_logs(c, false, error);
@@ -151,9 +158,10 @@ static int check(struct path_check *c, krc_error *error)
     KRC_TRY(krc_field_decoder_use_store(c->decoder, NULL, error));
     KRC_TRY(krc_open_own_consumer(&c->scan.handle, c->out->config, error));
     KRC_TRY(list_logs(c, error));
-    if (c->out->time_field != NULL)
-        KRC_TRY(check_time_field(c, error));
-    return krc_selection_is_proven(c->out->selection) ? KRC_OK : check_selection(c, &owner, error);
+    KRC_TRY(krc_selection_new(&c->selection, &owner, c->decoder, error));
+    if (!krc_selection_is_proven(c->selection))
+        KRC_TRY(check_selection(c, error));
+    return c->out->time_field != NULL ? check_time_field(c, error) : KRC_OK;
 }
 
 int krc_output_check_paths(const struct krc_output *out, krc_error *error)

@@ -68,7 +68,11 @@ static int count_schemas(void *arg, void *owner, krc_batch *batch,
             continue;
         if (s->out->options.follow)
             KRC_TRY(await_schemas(s, &record, error));
-        KRC_TRY(krc_census_add_record(p->census, s->out->decoder, &place, &record, error));
+        int is_selected =
+            krc_select_record(s->out->selection, s->out->decoder, &place, &record, true, error);
+        KRC_TRY(is_selected);
+        if (is_selected)
+            KRC_TRY(krc_census_add_record(p->census, s->out->decoder, &place, &record, error));
     }
     return KRC_OK;
 }

@@ -179,6 +179,8 @@ int krc_text_select(krc_text *text, const struct krc_batch_info *batch,
     if (krc_selection_paths(selection) == NULL)
         return 1;
     int rc = krc_select_by_fields(selection, &text->finder, error);
+    if (rc == 0)
+        krc_selection_report_unreadable(selection, &text->finder);
     return rc == 0 && krc_selection_mistakes_keys(selection) ? krc_selection_check(selection, error)
                                                              : rc;
 }

@@ -349,6 +349,8 @@ static int has_decoded_key(struct krc_selection *s, struct krc_field_finder *fin
         int is_string = krc_finder_text(finder, s->key_path, &text, error);
         KRC_TRY(is_string);
         is_object = text.data != NULL && !is_string && *text.data == '{';
+        const struct krc_bytes json = krc_finder_json(finder, s->key_path);
+        is_found = is_string && has_key(s, &json);
     }
     atomic_bool *seen = is_object ? &s->has_object_key : &s->has_other_key;
     if (finder->record->key.data != NULL && !*seen)
@@ -356,9 +358,11 @@ static int has_decoded_key(struct krc_selection *s, struct krc_field_finder *fin
     return is_found || has_key(s, &text);
 }
 
-static void report_unreadable(struct krc_selection *s, const struct krc_field_finder *finder)
+void krc_selection_report_unreadable(struct krc_selection *s, const struct krc_field_finder *finder)
 {
     char text[sizeof finder->why[0] + 100];
+    if (finder->unreadable == NULL)
+        return;
     krc_stats_count(s->owner.config->stats, finder->place->topic, finder->place->partition,
                     KRC_STAT_NULL_FIELDS, 1);
     if (atomic_exchange(&s->has_unreadable, true))
@@ -390,14 +394,12 @@ int krc_select_by_fields(struct krc_selection *s, struct krc_field_finder *finde
     }
     if (holds != 1)
         finder->unreadable = NULL;
-    else if (finder->unreadable != NULL)
-        report_unreadable(s, finder);
     return finder->unreadable != NULL ? 0 : holds;
 }
 
 int krc_select_record(struct krc_selection *s, struct krc_field_decoder *decoder,
                       const struct krc_topic_partition *place, const struct krc_record *record,
-                      krc_error *error)
+                      bool is_preview, krc_error *error)
 {
     struct krc_field_finder finder;
     bool may_be_selected = s == NULL || krc_may_be_selected(s, record);
@@ -406,6 +408,8 @@ int krc_select_record(struct krc_selection *s, struct krc_field_decoder *decoder
     krc_finder_open(&finder, &s->paths, decoder);
     krc_finder_move(&finder, place, record);
     int rc = krc_select_by_fields(s, &finder, error);
+    if (rc == 0 && !is_preview)
+        krc_selection_report_unreadable(s, &finder);
     krc_finder_close(&finder);
     return rc;
 }

@@ -43,10 +43,15 @@ struct krc_paths *krc_selection_paths(struct krc_selection *selection);
 int krc_select_by_fields(struct krc_selection *selection, struct krc_field_finder *finder,
                          krc_error *error) KRC_MUST_USE;
 
-/* Applies all terms, with a finder of its own, and returns 1 or 0.  `selection` may be NULL. */
+/* Reports the finder's record if it was rejected only because it is unreadable. */
+void krc_selection_report_unreadable(struct krc_selection *selection,
+                                     const struct krc_field_finder *finder);
+
+/* Applies all terms, with a finder of its own, and returns 1 or 0.  A preview reports nothing.
+ * `selection` may be NULL. */
 int krc_select_record(struct krc_selection *selection, struct krc_field_decoder *decoder,
                       const struct krc_topic_partition *place, const struct krc_record *record,
-                      krc_error *error) KRC_MUST_USE;
+                      bool is_preview, krc_error *error) KRC_MUST_USE;
 
 /* Only notes which of the paths the finder's record has. */
 int krc_selection_survey(struct krc_selection *selection, struct krc_field_finder *finder,

@@ -107,24 +107,24 @@ bool krc_time_field_extends(const struct krc_time_field *field, const char *earl
 
 /* ---- Records --------------------------------------------------------------------------------- */
 
-/* Returns an enum outcome, and sets the time if it is FOUND. */
+/* Returns an enum outcome, and sets the time if it is FOUND.  A field that is null excuses the absence
+ * of the others, which may be its other names. */
 static int choose_time(const struct krc_time_field *field, struct krc_field_finder *finder,
                        int64_t *time_ms, krc_error *error)
 {
-    enum outcome outcome = OWN_TIME;
+    unsigned kinds = 0;
     for (int i = 0; i < field->paths.count - field->has_fallback; i++) {
         int kind = krc_finder_find(finder, i, error);
         KRC_TRY(kind);
         if ((*time_ms = finder->hits[i].time_ms) >= 0)
             return FOUND;
-        if (kind == KRC_HIT_MISSING && outcome == OWN_TIME)
-            outcome = NO_FIELD;
-        else if (kind == KRC_HIT_UNREADABLE || kind > KRC_HIT_NULL)
-            outcome = NO_TIME;
+        kinds |= 1U << kind;
     }
-    if (finder->record->value.data == NULL)
+    bool is_unusable = kinds & (1U << KRC_HIT_UNREADABLE | 1U << KRC_HIT_JSON | 1U << KRC_HIT_TEXT);
+    bool is_missing = (kinds & 1U << KRC_HIT_MISSING) && !(kinds & 1U << KRC_HIT_NULL);
+    if (finder->record->value.data == NULL || (!is_unusable && !is_missing))
         return OWN_TIME;
-    return (int)(field->has_fallback && outcome != OWN_TIME ? FALLBACK : outcome);
+    return field->has_fallback ? FALLBACK : is_unusable ? NO_TIME : NO_FIELD;
 }
 
 static void count(struct krc_time_field *field, enum outcome outcome,

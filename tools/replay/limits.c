@@ -19,7 +19,8 @@ static int64_t end_of_records(const struct krc_partition_writer *w, const struct
     krc_error ignored; /* the sink meets it, too */
     while (count > 0 && krc_records_next(&records, &record))
         count -= record.offset >= item->from &&
-                 krc_select_record(out->selection, out->decoder, &w->place, &record, &ignored) == 1;
+                 krc_select_record(out->selection, out->decoder, &w->place, &record, true,
+                                   &ignored) == 1;
     return count > 0 ? INT64_MAX : record.offset + 1;
 }
 

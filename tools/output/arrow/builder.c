@@ -145,6 +145,16 @@ static bool may_be_wanted(const krc_arrow *a, const struct krc_record *record)
     return a->selection == NULL || krc_may_be_selected(a->selection, record);
 }
 
+static void report_unreadable(krc_arrow *a)
+{
+    krc_error *hole = &a->rows.hole;
+    if (!a->rows.is_strict)
+        krc_selection_report_unreadable(a->selection, &a->finder);
+    else if (hole->code == KRC_OK)
+        (void)krc_error_set_kind(KRC_KIND_NULL_ROWS,
+                                 krc_fail(hole, KRC_E_CORRUPT, "%s", a->finder.unreadable), hole);
+}
+
 /* Drops the records whose fields the filter rejects. */
 static int select_by_fields(krc_arrow *a, const struct krc_topic_partition *place,
                             struct krc_record *records, size_t *count, krc_error *error)
@@ -156,10 +166,8 @@ static int select_by_fields(krc_arrow *a, const struct krc_topic_partition *plac
         KRC_TRY(is_selected);
         if (krc_selection_mistakes_keys(a->selection))
             return krc_selection_check(a->selection, error);
-        if (a->finder.unreadable != NULL && a->rows.is_strict && a->rows.hole.code == KRC_OK)
-            (void)krc_error_set_kind(
-                KRC_KIND_NULL_ROWS,
-                krc_fail(&a->rows.hole, KRC_E_CORRUPT, "%s", a->finder.unreadable), &a->rows.hole);
+        if (a->rows.columns != NULL && a->finder.unreadable != NULL)
+            report_unreadable(a);
         records[kept] = records[i];
         kept += (size_t)is_selected;
     }
@@ -188,7 +196,7 @@ static int take_slice(krc_arrow *a, const struct krc_batch_info *info, struct kr
                       size_t count, krc_error *error)
 {
     struct krc_topic_partition place = {.topic = info->topic, .partition = info->partition};
-    if (a->finder.paths != NULL && a->rows.columns != NULL)
+    if (a->finder.paths != NULL)
         KRC_TRY(select_by_fields(a, &place, records, &count, error));
     struct krc_slice slice = {records, records + count, info->timestamp_type};
     if (a->rows.columns != NULL)

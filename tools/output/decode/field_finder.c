@@ -127,10 +127,9 @@ int krc_finder_read(struct krc_field_finder *f, int path, krc_error *error)
 int krc_finder_text(struct krc_field_finder *f, int path, struct krc_bytes *text, krc_error *error)
 {
     const struct krc_hit *hit = &f->hits[path];
-    *text = (struct krc_bytes){0};
+    *text = krc_finder_json(f, path);
     if (hit->kind != KRC_HIT_JSON)
         return hit->kind == KRC_HIT_TEXT && find_bytes(f, &f->paths->list[path], text);
-    *text = (struct krc_bytes){f->json.data + hit->begin, hit->end - hit->begin};
     if (*text->data != '"')
         return 0;
     struct krc_cursor in = krc_cursor(text->data, text->len);

@@ -42,6 +42,15 @@ int krc_finder_find(struct krc_field_finder *finder, int path, krc_error *error)
 /* Like krc_finder_find, for a field whose unreadable data makes the result incomplete. */
 int krc_finder_read(struct krc_field_finder *finder, int path, krc_error *error) KRC_MUST_USE;
 
+/* Returns the JSON of a field that was found, or NULL. */
+static inline struct krc_bytes krc_finder_json(const struct krc_field_finder *finder, int path)
+{
+    const struct krc_hit *hit = &finder->hits[path];
+    return hit->kind == KRC_HIT_JSON
+               ? (struct krc_bytes){finder->json.data + hit->begin, hit->end - hit->begin}
+               : (struct krc_bytes){0};
+}
+
 /*
  * Sets the text of a field that was found, until the next call: a string without its quotes, other JSON
  * as it is, or NULL for a field that is null or absent.  Returns 1 if the field is a string or bytes.

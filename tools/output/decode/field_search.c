@@ -308,7 +308,10 @@ static bool is_typed(const struct krc_visitor *visitor)
 void krc_field_search_begin(struct krc_field_search *s, const struct krc_paths *paths, uint64_t set,
                             struct krc_hit *hits, struct krc_buffer *out, size_t limit)
 {
-    s->visitor = (struct krc_visitor){visit, .is_typed = is_typed};
+    /* A consumer's Protobuf has the fields with default values, which a condition may ask for. */
+    s->visitor = (struct krc_visitor){visit, is_typed,
+                                      .dialect = paths->reads_times ? KRC_DIALECT_COMMAND
+                                                                    : KRC_DIALECT_CONSUMER};
     s->paths = paths;
     s->hits = hits;
     s->out = out;

@@ -34,11 +34,11 @@ static int64_t time_of_iso_text(struct krc_bytes text)
     return is_time ? time_of_ticks(time_ms, 3, 1) : NO_TIME;
 }
 
-/* YYYYMMDD[hhmmss[fff]].  As a count, such a number would be before 1971, or after 2500. */
+/* YYYYMMDD[hhmmss[fff[fff]]].  As a count, such a number would be before 1971, or after 2500. */
 static int64_t time_of_compact_date(struct krc_bytes digits)
 {
     uint8_t text[sizeof "20240115T103000"];
-    if ((digits.len != 8 && digits.len != 14 && digits.len != 17) ||
+    if ((digits.len != 8 && digits.len != 14 && digits.len != 17 && digits.len != 20) ||
         (memcmp(digits.data, "19", 2) != 0 && memcmp(digits.data, "20", 2) != 0))
         return NO_TIME;
     memcpy(text, digits.data, 8);
@@ -57,7 +57,11 @@ static int64_t time_of_number(struct krc_json_number n)
     if (n.is_negative || n.count == SIZE_MAX)
         return NO_TIME;
     int64_t places = (int64_t)n.count + n.exponent, seconds = 0;
-    int64_t date_ms = n.exponent == 0 ? time_of_compact_date(n.digits) : NO_TIME;
+    bool is_plain = n.exponent == 0
+                        ? places == (int64_t)n.digits.len
+                        : (places > 0 && places < (int64_t)n.digits.len && digit[places] == '.');
+    int64_t date_ms =
+        is_plain ? time_of_compact_date((struct krc_bytes){digit, (size_t)places}) : NO_TIME;
     if (date_ms >= 0)
         return date_ms;
     for (; digit < end && *digit <= '0'; digit++)

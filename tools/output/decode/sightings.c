@@ -35,7 +35,8 @@ const char *krc_sightings_advice(const struct krc_sightings *s)
 {
     if (s->has_envelope)
         return "in Kafka Connect's envelope, a path begins with value.payload or key.payload, "
-               "unless krc reads the envelope's schema, as with --portable --decode json";
+               "unless krc reads the envelope's schema, as a replay does with --portable --decode "
+               "json";
     return s->has_readable ? "check its spelling; krc read -J -c 1 shows a record"
                            : "krc cannot read the data, so check its type in --decode";
 }

@@ -122,7 +122,8 @@ static const char *objection(const krc_config *config, const krc_replay_options 
         return "segments keep batches as they are: they cannot be compressed, or come from Kafka "
                "0.7";
     if (*krc_config_text(config, "record.filter") != '\0')
-        return "segments keep batches whole, so they take no --key, --header or --grep: use "
+        return "segments keep batches whole, so they take no --key, --header, --grep or --where: "
+               "use "
                "another format";
     if (config->partition_by != KRC_BY_NOTHING)
         return "segments keep batches whole, so they cannot be sorted into directories by time: "
