@@ -81,23 +81,32 @@ static int add_log(struct path_check *c, const char *topic, int32_t partition, k
 }
 
 /* A member has only the names of its topics. */
+static int load_topics(struct path_check *c, krc_error *error)
+{
+    const krc_replay_options *o = &c->out->options;
+    size_t names = o->partition_count > 0 ? o->partition_count : o->topic_count, count = 0;
+    const char **topics = calloc(names + 1, sizeof *topics);
+    if (topics == NULL)
+        return krc_fail_nomem(error, names * sizeof *topics);
+    for (size_t i = 0; i < names; i++) {
+        const char *topic = o->partition_count > 0 ? o->partitions[i].topic : o->topics[i];
+        if (topic[0] != '^' && (count == 0 || strcmp(topic, topics[count - 1]) != 0))
+            topics[count++] = topic;
+    }
+    int rc = count > 0 ? krc_load_topics(c->scan.handle, topics, count, error) : KRC_OK;
+    free(topics);
+    return rc;
+}
+
 static int list_logs(struct path_check *c, krc_error *error)
 {
     const krc_replay_options *o = &c->out->options;
     struct krc_partition p;
-    for (size_t i = 0; i < o->partition_count; i++) {
-        const char *topic = o->partitions[i].topic;
-        if (i == 0 || strcmp(topic, o->partitions[i - 1].topic) != 0)
-            KRC_TRY(krc_load_topics(c->scan.handle, &topic, 1, error));
-        KRC_TRY(add_log(c, topic, o->partitions[i].partition, error));
-    }
-    for (size_t i = 0; o->partition_count == 0 && i < o->topic_count; i++) {
-        if (o->topics[i][0] != '^')
-            KRC_TRY(krc_load_topics(c->scan.handle, &o->topics[i], 1, error));
-        for (size_t k = 0; krc_source_partition(c->scan.handle, k, &p); k++)
-            if (strcmp(p.topic, o->topics[i]) == 0)
-                KRC_TRY(add_log(c, o->topics[i], p.partition, error));
-    }
+    KRC_TRY(load_topics(c, error));
+    for (size_t i = 0; i < o->partition_count; i++)
+        KRC_TRY(add_log(c, o->partitions[i].topic, o->partitions[i].partition, error));
+    for (size_t i = 0; o->partition_count == 0 && krc_source_partition(c->scan.handle, i, &p); i++)
+        KRC_TRY(add_log(c, p.topic, p.partition, error));
     return c->count > 0 ? krc_list_offsets(c->scan.handle, c->logs, c->count, error) : KRC_OK;
 }
 

@@ -169,12 +169,12 @@ static void move_finder(krc_text *text, const struct krc_batch_info *batch,
     krc_finder_move(&text->finder, &text->place, record);
 }
 
-int krc_text_select(krc_text *text, const struct krc_batch_info *batch,
-                    const struct krc_record *record, krc_error *error)
+__attribute__((noinline)) static int select_by_fields(krc_text *text,
+                                                      const struct krc_batch_info *batch,
+                                                      const struct krc_record *record,
+                                                      krc_error *error)
 {
     struct krc_selection *selection = text->selection;
-    if (!krc_may_be_selected(selection, record))
-        return 0;
     move_finder(text, batch, record);
     if (krc_selection_paths(selection) == NULL)
         return 1;
@@ -183,6 +183,15 @@ int krc_text_select(krc_text *text, const struct krc_batch_info *batch,
         krc_selection_report_unreadable(selection, &text->finder);
     return rc == 0 && krc_selection_mistakes_keys(selection) ? krc_selection_check(selection, error)
                                                              : rc;
+}
+
+int krc_text_select(krc_text *text, const struct krc_batch_info *batch,
+                    const struct krc_record *record, krc_error *error)
+{
+    bool may_be_selected = krc_may_be_selected(text->selection, record);
+    return may_be_selected && text->finder.paths != NULL
+               ? select_by_fields(text, batch, record, error)
+               : may_be_selected;
 }
 
 int krc_text_find_columns(krc_text *text, const struct krc_batch_info *batch,

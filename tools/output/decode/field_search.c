@@ -17,7 +17,7 @@ static const struct krc_path_step *step_of(const struct krc_field_search *s, uin
     return depth - s->lag[path] < p->count ? &p->steps[depth - s->lag[path]] : NULL;
 }
 
-static uint64_t ending_at(const struct krc_field_search *s, uint64_t set, int depth)
+static inline uint64_t ending_at(const struct krc_field_search *s, uint64_t set, int depth)
 {
     uint64_t ending = 0;
     KRC_EACH_PATH (i, set)
@@ -25,8 +25,8 @@ static uint64_t ending_at(const struct krc_field_search *s, uint64_t set, int de
     return ending;
 }
 
-static uint64_t taking_step(const struct krc_field_search *s, uint64_t set, int depth,
-                            struct krc_path_step wanted)
+static inline uint64_t taking_step(const struct krc_field_search *s, uint64_t set, int depth,
+                                   struct krc_path_step wanted)
 {
     uint64_t taking = 0;
     KRC_EACH_PATH (i, set) {
@@ -68,8 +68,9 @@ static const struct krc_json_shape *shape_inside(const struct krc_json_shape *sh
 }
 
 /* Goes through an object or an array, after its opening bracket. */
-static void find_in_entries(struct krc_field_search *s, struct krc_decoding *d, uint64_t set,
-                            int depth, const struct krc_json_shape *shape)
+__attribute__((noinline)) static void find_in_entries(struct krc_field_search *s,
+                                                      struct krc_decoding *d, uint64_t set,
+                                                      int depth, const struct krc_json_shape *shape)
 {
     struct krc_buffer unescaped = {0};
     uint8_t close = d->in.p[-1] == '{' ? '}' : ']';
@@ -95,7 +96,8 @@ static void find_in_container(struct krc_field_search *s, struct krc_decoding *d
                               int depth, const struct krc_json_shape *shape)
 {
     const struct krc_path_step step = *step_of(s, krc_first_path(set), depth);
-    if (*d->in.p++ == '[' || step.name.len == 0 || taking_step(s, set, depth, step) != set) {
+    bool has_one_step = (set & (set - 1)) == 0 || taking_step(s, set, depth, step) == set;
+    if (*d->in.p++ == '[' || step.name.len == 0 || !has_one_step) {
         find_in_entries(s, d, set, depth, shape);
         return;
     }
@@ -188,7 +190,7 @@ void krc_search_json(struct krc_field_search *s, struct krc_decoding *d,
 /* ---- The values of a decoder ----------------------------------------------------------------- */
 
 /* A FIELD tells the paths of a member, but nothing announces an item. */
-static void expect_item(struct krc_field_search *s)
+static inline void expect_item(struct krc_field_search *s)
 {
     struct krc_search_level *level = s->depth > 0 ? &s->levels[s->depth - 1] : NULL;
     s->next = 0;
@@ -282,16 +284,31 @@ static int visit_between(struct krc_field_search *s, const struct krc_value *val
     return KRC_OK;
 }
 
-static int visit(struct krc_visitor *visitor, const struct krc_value *value, krc_error *error)
+__attribute__((noinline)) static int visit_in_full(struct krc_field_search *s,
+                                                   const struct krc_value *value, krc_error *error)
 {
-    struct krc_field_search *s = (struct krc_field_search *)visitor;
     bool is_end = value->type >= KRC_VALUE_END_LIST && value->type <= KRC_VALUE_END_RECORD;
     int rc = s->next != 0 && !is_end && value->type != KRC_VALUE_FIELD
                  ? visit_on_paths(s, value, error)
                  : visit_between(s, value, is_end, error);
-    visitor->is_in_union = false;
-    visitor->unit = NULL;
+    s->visitor.is_in_union = false;
+    s->visitor.unit = NULL;
     return rc;
+}
+
+/* Most values are scalars or names that change nothing. */
+static int visit(struct krc_visitor *visitor, const struct krc_value *value, krc_error *error)
+{
+    struct krc_field_search *s = (struct krc_field_search *)visitor;
+    if ((s->next | s->open) != 0 || value->type <= KRC_VALUE_END_RECORD)
+        return visit_in_full(s, value, error);
+    if (s->aside > 0)
+        return KRC_OK;
+    if (value->type == KRC_VALUE_FIELD)
+        expect_member(s, value->bytes);
+    else
+        expect_item(s);
+    return KRC_OK;
 }
 
 /* Protobuf's Struct and Any have their members only in the JSON form, and a Date is a time only in the
