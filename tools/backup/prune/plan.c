@@ -425,7 +425,7 @@ int krc_prune_plan(const struct krc_prune_request *r, struct krc_manifest *m, kr
     int rc =
         r->retention != NULL ? 0 : krc_pruned_topics_open(&topics, m->storage, r->config, error);
     if (rc == 1)
-        rc = krc_report(&result->findings, KRC_FOUND_GROUP_OFFSET, KRC_NOWHERE, error,
+        rc = krc_report(&result->findings, KRC_FOUND_NOTE, KRC_NOWHERE, error,
                         "groups that have yet to read the expiring records may be hidden from krc: "
                         "grant Describe on the cluster");
     for (size_t first = 0, end; rc >= 0 && first < m->history_count; first = end) {

@@ -1,8 +1,8 @@
 /*
  * Gets the settings and groups of the topics that are pruned.
  *
- * If a cluster is named but does not supply the settings, the prune fails, because the topic may be
- * compacted.
+ * A consumer's permissions do not include the settings.  If the cluster refuses them, the archive
+ * is asked, as if no cluster were named.  After any other error, the prune fails.
  */
 #include "backup/prune/topics.h"
 
@@ -39,13 +39,17 @@ void krc_pruned_topics_close(struct krc_pruned_topics *t)
     krc_admin_close(t->admin);
 }
 
+/* Returns 1, or 0 if the cluster refuses the settings. */
 static int describe_live_topic(struct krc_pruned_topics *t, const char *name,
                                struct krc_saved_topic *topic, krc_error *error)
 {
     struct krc_topic_call call = {KRC_TOPIC_DESCRIBE_LISTED, name, .settings = &topic->settings};
-    KRC_TRY(krc_saved_add_offsets(topic, name, t->offsets, error));
     KRC_TRY(krc_call_topics(t->logs->client, &call, 1, &topic->texts, error));
-    return krc_return(call.refusal.code, &call.refusal, error);
+    if (call.refusal.code == KRC_E_REFUSED)
+        return 0;
+    KRC_TRY(krc_return(call.refusal.code, &call.refusal, error));
+    KRC_TRY(krc_saved_add_offsets(topic, name, t->offsets, error));
+    return 1;
 }
 
 static int read_saved_topic(const struct krc_manifest *m, const char *saved_as,
@@ -62,16 +66,20 @@ int krc_pruned_topic(struct krc_pruned_topics *t, const struct krc_manifest_hist
                      struct krc_saved_topic *topic, krc_error *error)
 {
     struct krc_partition live;
-    if (h->is_newest && t->logs != NULL && krc_source_find(t->logs, h->topic, 0, &live) &&
-        krc_same_or_unknown(&live.topic_id, &h->topic_id)) {
+    bool exists = h->is_newest && t->logs != NULL && krc_source_find(t->logs, h->topic, 0, &live) &&
+                  krc_same_or_unknown(&live.topic_id, &h->topic_id);
+    int rc = exists ? describe_live_topic(t, h->topic, topic, error) : 0;
+    if (rc != 0) {
         topic->id = live.topic_id;
-        KRC_TRY(describe_live_topic(t, h->topic, topic, error));
-        return 1;
+        return rc;
     }
+    krc_saved_topic_free(topic);
+    *topic = (struct krc_saved_topic){0};
     KRC_TRY(read_saved_topic(h->manifest, h->topic, topic, error));
     enum krc_identity identity = krc_identity_by_ids(&topic->id, &h->topic_id);
     if (identity == KRC_LOG_SAME || (identity == KRC_LOG_UNKNOWN && h->is_newest))
-        return krc_saved_add_offsets(topic, h->topic, t->point.offsets, error);
+        return krc_saved_add_offsets(topic, h->topic, exists ? t->offsets : t->point.offsets,
+                                     error);
     krc_saved_topic_free(topic);
     *topic = (struct krc_saved_topic){0};
     const struct krc_deleted_name deleted = krc_deleted_name(&h->topic_id);

@@ -592,7 +592,7 @@ START_TEST(the_cluster_knows_better_than_the_archive)
     serve_lock();
     world.topics->cleanup = NULL;
     serve_unlock();
-    ck_assert_int_eq(make_plan(), KRC_E_REFUSED);
+    PLANS(". hidden compacted");
     serve_end();
     group_close();
     world_close();
