@@ -358,7 +358,7 @@ static int report_late_records(krc_restore *r, const struct krc_restore_topic *t
     int rc = krc_settings_compact(&t->saved.settings) ? overtakes_a_key(r, part) : 0;
     KRC_TRY(rc);
     p->leaves_checkpoint = rc == 0;
-    return krc_report(&r->findings, rc ? KRC_FOUND_RECORDS_DIFFER : KRC_FOUND_TARGET_DIFFERS,
+    return krc_report(&r->findings, rc ? KRC_FOUND_RECORDS_DIFFER : KRC_FOUND_NOTE,
                       KRC_IN_PARTITION(t->name, part->partition), r->error,
                       "%s-%d gets records out of order: a transaction that was open at the last "
                       "restore is written after other producers' later records%s%s",
