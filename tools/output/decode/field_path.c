@@ -3,6 +3,9 @@
  */
 #include "output/decode/field_path.h"
 
+#include <stdio.h>
+
+#include "base/secrets.h"
 #include "output/decode/json_tokens.h"
 
 static const char *const root_names[KRC_PATH_ROOTS] = {"key",       "value",  "headers",  "topic",
@@ -107,6 +110,16 @@ static int add_path(struct krc_paths *paths, struct krc_path path, struct krc_by
     return paths->count++;
 }
 
+/* Secrets are hidden before the text is cut, because half of a URL would not be recognised. */
+static int refuse_path(const char *text, const char *flag, const char *advice, krc_error *error)
+{
+    char shown[sizeof error->message];
+    snprintf(shown, sizeof shown, "%s", text);
+    krc_hide_secrets(shown, sizeof shown);
+    return krc_fail(error, KRC_E_INVALID, "invalid path in %s \"%.*s\": %s", flag,
+                    (int)krc_least((int64_t)strcspn(shown, "="), 200), shown, advice);
+}
+
 int krc_paths_take(struct krc_paths *paths, const char **text, const char *flag, krc_error *error)
 {
     const char *first = *text + strspn(*text, " ");
@@ -121,8 +134,7 @@ int krc_paths_take(struct krc_paths *paths, const char **text, const char *flag,
         KRC_TRY(take_step(&p, &p.steps[path.count++]));
     const char *advice = judge(&p, &path);
     if (advice != NULL)
-        return krc_fail(error, KRC_E_INVALID, "invalid path in %s \"%.*s\": %s", flag,
-                        (int)krc_least((int64_t)strcspn(first, "="), 200), first, advice);
+        return refuse_path(first, flag, advice, error);
     *text = (const char *)p.in.p;
     return add_path(paths, path, (struct krc_bytes){root.data, (size_t)(*text - first)}, flag,
                     error);
