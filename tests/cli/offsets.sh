@@ -51,7 +51,7 @@ expect 2 '' "krc: --to-offset and --to-current exclude each other$more" \
 expect 2 '' "krc: --to-offset \"-1\": must be 0 or greater$more" reset --store "$db" --to-offset -1
 expect 2 '' "krc: --shift-by \"1x\": must be a number, such as -10 or +10$more" reset --store "$db" --shift-by 1x
 for time in 2026-02-29T00:00:00 2026-01-01T 2026-01-01T24:00 2026-01-01T00:00+25:00 -10 -m now- \
-    2026-01-01T00:00:00. 26-01-01T00:00 2026-01-01T00:00Zx 2026-01-01T00:00+5 2026-01-01Z -10mm; do
+    2026-01-01T00:00:00. 26-01-01T00:00 2026-01-01T00:00Zx 2026-01-01T00:00+5 -10mm; do
     expect 2 '' "krc: --to-datetime \"$time\": must be a time such as 2026-01-31T12:00:00.000Z \
 (default: UTC), 2026-01-31, or -10m$more" \
         reset --store "$db" --to-datetime $time

@@ -125,7 +125,8 @@ def test_looking_up_later_changes_no_result(prefix, format):
     check()
     files = sorted(prefix.files(), key=lambda file: file["firstOffset"])
     prefix.call("delete_object", files[12]["path"].removeprefix(f"{prefix}/"))
-    krc("prune", prefix, "--before", f"@{files[5]['maxTimestamp']}", "--execute")
+    krc("prune", prefix, "--before", f"@{files[5]['maxTimestamp']}", "--execute",
+        "--not-compacted")
     check()
 
 

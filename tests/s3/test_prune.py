@@ -265,7 +265,8 @@ def test_a_writer_that_is_suspended_until_its_number_is_free(minio, proxy, hourl
         first = Held(proxy, hourly, prefix, nth_request(n), "--until", "75")
         if not first.has_arrived:
             break
-        grow(hourly, prefix, [20, 30, 80, 90, 100])
+        written = len(offsets(prefix))
+        grow(hourly, prefix, [end for end in (20, 30, 80, 90, 100) if end > written])
         prune(prefix, 8)
         first.release()
         said = "" if first.run.wait(60) == 0 else first.run.stderr.read()
