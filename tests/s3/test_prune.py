@@ -265,8 +265,10 @@ def test_a_writer_that_is_suspended_until_its_number_is_free(minio, proxy, hourl
         first = Held(proxy, hourly, prefix, nth_request(n), "--until", "75")
         if not first.has_arrived:
             break
-        written = len(offsets(prefix))
-        grow(hourly, prefix, [end for end in (20, 30, 80, 90, 100) if end > written])
+        for end in 20, 30:  # the suspended writer may have committed its 75 records
+            done = krc("replay", "-d", hourly, "--to", prefix, "--until", end, status=None)
+            assert done.returncode == 0 or b"already continues at 75" in done.stderr
+        grow(hourly, prefix, [80, 90, 100])
         prune(prefix, 8)
         first.release()
         said = "" if first.run.wait(60) == 0 else first.run.stderr.read()
