@@ -3,6 +3,7 @@
  */
 #include "cmd/read.h"
 
+#include <krc-bindings.h>
 #include <stdlib.h>
 #include <string.h>
 

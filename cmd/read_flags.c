@@ -2,6 +2,8 @@
  * krc read: its flags.
  */
 
+#include <krc-bindings.h>
+
 #include "cmd/cmd.h"
 #include "cmd/common/decode_flags.h"
 #include "cmd/common/filter_flags.h"

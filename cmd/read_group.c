@@ -2,6 +2,7 @@
  * Says where krc read -g differs from Kafka's console consumer, which always commits, and which
  * prefers committed offsets to --from-beginning.
  */
+#include <krc-bindings.h>
 #include <inttypes.h>
 #include <stdlib.h>
 

@@ -1,6 +1,7 @@
 /*
  * Says where krc read starts, if its command line suggests another place.
  */
+#include <krc-bindings.h>
 #include <inttypes.h>
 #include <string.h>
 

@@ -1,6 +1,7 @@
 /*
  * krc replay: writes records exactly once into files, segments or a SQLite table.
  */
+#include <krc-bindings.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>

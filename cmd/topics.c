@@ -1,6 +1,7 @@
 /*
  * krc topics: lists partitions with leaders, replicas and offsets.
  */
+#include <krc-bindings.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

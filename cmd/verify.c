@@ -1,6 +1,7 @@
 /*
  * krc verify: checks all that log folders and archives hold.
  */
+#include <krc-bindings.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,6 +2,7 @@
  * Reports partitions that the checkpoints of a log directory list, but whose directories are
  * missing.
  */
+#include <krc-bindings.h>
 #include <stdio.h>
 
 #include "base/findings/findings.h"

@@ -1,6 +1,8 @@
 /*
  * Implements krc_ack and its variants, which mark all records below an offset as finished.
  */
+#include <krc-bindings.h>
+
 #include "consumer/private.h"
 
 static void expect_commit(struct krc_assigned_partition *assigned)

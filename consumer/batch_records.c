@@ -3,6 +3,7 @@
  * When the application acknowledges part of a batch, krc needs this count to know how many records
  * were delivered.
  */
+#include <krc-bindings.h>
 #include <stdlib.h>
 
 #include "consumer/private.h"

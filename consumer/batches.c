@@ -2,6 +2,7 @@
  * Manages the batches that the application holds until it releases them.  A few released batches
  * are kept for reuse, together with their decompression buffers.
  */
+#include <krc-bindings.h>
 #include <stdlib.h>
 
 #include "base/inline.h"

@@ -1,4 +1,5 @@
 /* Opens and closes a consumer, and assigns its partitions. */
+#include <krc-bindings.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -2,6 +2,7 @@
  * Lists topics, partitions and brokers, and looks up offsets in their logs, for both log
  * directories and clusters.
  */
+#include <krc-bindings.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

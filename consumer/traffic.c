@@ -1,6 +1,7 @@
 /*
  * Tells the application about the traffic with each broker, and about records that were fetched ahead.
  */
+#include <krc-bindings.h>
 #include <stdio.h>
 
 #include "consumer/private.h"

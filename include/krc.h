@@ -3,8 +3,33 @@
  *
  * A consumer reads any number of partitions.  By default, it leaves out aborted transactions, and
  * stops before open ones.  It never skips records silently: if Kafka has deleted records before you
- * read them, krc tells you.  Most programs need only the functions for reading records,
- * which come first.
+ * read them, krc tells you.  These are the usual functions:
+ *
+ *     to                                       call
+ *     ---------------------------------------  ------------------------------------------------
+ *     open a consumer                          krc_open_with
+ *     share topics with other instances        krc_join
+ *     read a whole topic without a group       krc_subscribe
+ *     get the next record, and commit          krc_read
+ *     read a record's headers                  krc_header_next
+ *     decode Avro, Protobuf or JSON            krc_decode_value
+ *     flush buffered output before commits     krc_set_flush
+ *     commit now                               krc_commit
+ *     move to an offset                        krc_seek
+ *     find the offset for a time               krc_offset_for_time
+ *     get the position and the lag             krc_position
+ *     stop at a signal                         krc_stop
+ *     close the consumer                       krc_close
+ *     save results and offsets in SQLite       krc_store_sqlite_attach
+ *     save an offset in another database       krc_checkpoint
+ *     hand batches to worker threads           krc_poll, and then krc_done
+ *     wait in your own event loop              krc_descriptor
+ *     receive log lines                        krc_config_set_log
+ *     export metrics for Prometheus            krc_stats_text
+ *     copy topics to files                     krc_replay
+ *
+ * krc-admin.h inspects and changes groups and backups.  krc-bindings.h is for those who write a
+ * binding for another language.
  *
  * Conventions
  *
@@ -28,7 +53,7 @@
  *   - A handle is not thread safe: only one thread may use it at a time.  There are no globals, so
  *     different handles may be used in different threads.
  *   - A batch may be passed to another thread.  While the handle is in use, that thread may call
- *     krc_next, krc_batch_info, krc_batch_topic_id and krc_batch_spans, and finally krc_done or
+ *     krc_next, krc_batch_info and krc_batch_topic_id, and finally krc_done or
  *     krc_retry.  krc_ack and krc_release use the handle.  Any thread may call krc_wakeup and
  *     krc_stop.  All these calls must have returned before krc_close.
  *   - A consumer starts a thread while it resolves a host name, gets a credential or commits to an
@@ -85,17 +110,6 @@ extern "C" {
  *     if (rc < 0)
  *         fail(error.message);
  *     krc_close(consumer);
- *
- * These are the calls, in the order in which you need them:
- *
- *     krc_open_with  creates a consumer
- *     krc_join       shares topics with the other members of a group
- *     krc_subscribe  instead reads all partitions of a topic, without a group
- *     krc_assign     instead reads one partition
- *     krc_read       finishes the previous record, gets the next one, and commits automatically
- *     krc_set_flush  has your output flushed before each commit
- *     krc_stop       makes krc_read commit and return 0, for example from a signal handler
- *     krc_close      frees the consumer
  */
 
 /* A consumer, which is also called a handle. */
@@ -125,7 +139,8 @@ KRC_API int krc_open_with(krc **krc, const char *const *properties, krc_error *e
  * Joins the consumer group "group.id", and subscribes to these topics.  A leading ^ makes a topic a
  * regular expression, as in krc_subscribe.  The group assigns partitions to the consumer, and
  * revokes them as members come and go.  Reading starts at the group's committed offsets, and
- * commits go to the group.  With log directories, this call is the same as krc_join_alone.
+ * commits go to the group.  With log directories, the consumer is the only member, and commits to
+ * the offset store.
  *
  * If the group rejects the member, krc_read or krc_poll returns KRC_E_REFUSED or KRC_E_UNSUPPORTED.
  * krc_join itself can fail with:
@@ -169,8 +184,8 @@ KRC_API int krc_subscribe(krc *krc, const char *topic, int64_t start, int64_t un
  * If the cluster does not have the partition yet, krc waits for it as krc_subscribe does.
  *
  * `start` only says where to read, so a krc_commit right after this call commits nothing.  To
- * commit an offset without reading, call krc_set_commit_offset first, or use krc_admin_set_offsets,
- * which needs no consumer.
+ * commit an offset without reading, call krc_commit_exactly, or krc_admin_set_offsets, which needs
+ * no consumer.
  *   - KRC_E_NOT_FOUND: the log directories do not contain the partition.
  *   - KRC_E_INVALID: the topic name, the partition, `start` or `until` is not valid.
  *   - KRC_E_STATE: the partition is already assigned; or `start` is KRC_STORED, but there is
@@ -426,13 +441,6 @@ KRC_API const krc_error *krc_last_error(const krc *krc);
  */
 KRC_API bool krc_ended(const krc *krc);
 
-/*
- * Returns whether all records are delivered, but krc still checks what the run has left out.  It is
- * true for two seconds at most, and a poll with a timeout above 0 waits that long.  A program that keeps
- * its own deadline should also continue to poll, or it misses KRC_E_INCOMPLETE.
- */
-KRC_API bool krc_is_ending(const krc *krc);
-
 /* Gets the next record of a batch.  Returns 1, or 0 if there are no more records or `batch` is
  * NULL.  It cannot fail, because krc_poll has checked the whole batch. */
 KRC_API int krc_next(krc_batch *batch, struct krc_record *record) KRC_MUST_USE;
@@ -497,6 +505,10 @@ KRC_API const struct krc_uuid *krc_batch_topic_id(const krc_batch *batch);
  * counts as a poll for "max.poll.interval.ms".  Returns 0, or an error of krc_poll.
  */
 KRC_API int krc_poll_events(krc *krc) KRC_MUST_USE;
+
+/* Replaces a consumer's "max.poll.records", starting with its next batch.  A value below 1 counts
+ * as 1. */
+KRC_API void krc_set_max_poll_records(krc *krc, int32_t records);
 
 /* Makes a waiting krc_read or krc_poll return 0.  You may call it from any thread, and from a
  * signal handler. */
@@ -577,14 +589,14 @@ enum krc_level {
     X(KRC_KIND_PROPERTY_IGNORED, KRC_LEVEL_WARNING, "a property is set, but has no effect")      \
     X(KRC_KIND_EVENTS_DROPPED, KRC_LEVEL_WARNING, "events were dropped before they were read")   \
     X(KRC_KIND_STORE_UPGRADED, KRC_LEVEL_WARNING, "older versions cannot open the store now")    \
-    X(KRC_KIND_NULL_ROWS, KRC_LEVEL_WARNING, "keys, values or their fields are not decoded")     \
+    X(KRC_KIND_NULL_ROWS, KRC_LEVEL_ERROR, "keys, values or their fields are not decoded")       \
     X(KRC_KIND_NO_TOPIC_ID, KRC_LEVEL_INFO, "a recreated topic would not be noticed")            \
     X(KRC_KIND_COLUMNS_CHANGED, KRC_LEVEL_WARNING, "a topic's columns have changed")             \
     X(KRC_KIND_SMALL_FILES, KRC_LEVEL_WARNING, "late records make mostly tiny files")            \
     X(KRC_KIND_BEYOND_END, KRC_LEVEL_WARNING, "a batch crosses the end of its log")              \
     X(KRC_KIND_NO_SCHEMAS, KRC_LEVEL_WARNING, "records are saved without their schemas")         \
     X(KRC_KIND_UNPROVEN, KRC_LEVEL_WARNING, "an archive may contain unread records")             \
-    X(KRC_KIND_LEFT_OUT, KRC_LEVEL_WARNING, "an archive has records that are not read")          \
+    X(KRC_KIND_LEFT_OUT, KRC_LEVEL_ERROR, "an archive has records that are not read")            \
     X(KRC_KIND_FILE_MISSING, KRC_LEVEL_ERROR, "a file of an archive is missing")                 \
     X(KRC_KIND_MANIFEST_OUTDATED, KRC_LEVEL_ERROR, "an archive has files after its last commit") \
     X(KRC_KIND_FINDING, KRC_LEVEL_WARNING, "a call of krc-admin.h warns; see Findings")          \
@@ -593,17 +605,17 @@ enum krc_level {
     X(KRC_KIND_NOT_ATOMIC, KRC_LEVEL_WARNING, "a crash could separate results and offsets")      \
     X(KRC_KIND_OTHER_CLUSTER, KRC_LEVEL_WARNING, "a broker's address leads to another cluster")  \
     X(KRC_KIND_IDLE, KRC_LEVEL_WARNING, "nothing has failed, but no records can arrive")         \
-    X(KRC_KIND_WINDOW_UNPROVEN, KRC_LEVEL_WARNING, "a time range may be missing records")        \
+    X(KRC_KIND_WINDOW_UNPROVEN, KRC_LEVEL_ERROR, "a time range may be missing records")          \
     X(KRC_KIND_OPEN_TRANSACTION, KRC_LEVEL_INFO, "records wait until a transaction has ended")   \
     X(KRC_KIND_UNUSABLE_SCHEMA, KRC_LEVEL_ERROR, "krc cannot use a record's schema")             \
     X(KRC_KIND_SCHEMA_WARNING, KRC_LEVEL_WARNING, "a schema is unusable, or encrypts fields")    \
     X(KRC_KIND_LIKELY_BUG, KRC_LEVEL_WARNING, "the program probably misuses a call")             \
     X(KRC_KIND_GAP_UNPROVEN, KRC_LEVEL_WARNING, "a gap counts as compacted, without proof")      \
-    X(KRC_KIND_DELIMITER_IN_VALUE, KRC_LEVEL_WARNING, "a raw value contains the delimiter")      \
-    X(KRC_KIND_NO_TIME, KRC_LEVEL_WARNING, "values have no time in partition.time.field")        \
+    X(KRC_KIND_DELIMITER_IN_VALUE, KRC_LEVEL_ERROR, "a raw value contains the delimiter")        \
+    X(KRC_KIND_NO_TIME, KRC_LEVEL_ERROR, "values have no time in partition.time.field")          \
     X(KRC_KIND_NOT_AS_ASKED, KRC_LEVEL_WARNING, "the result differs from what was asked for")    \
     X(KRC_KIND_END_INCOMPLETE, KRC_LEVEL_ERROR, "a run has ended, but has left records out")     \
-    X(KRC_KIND_FIELDS_DROPPED, KRC_LEVEL_WARNING, "values have fields that their schema lacks")
+    X(KRC_KIND_FIELDS_DROPPED, KRC_LEVEL_ERROR, "values have fields that their schema lacks")
 
 enum krc_kind {
 #define KRC_KIND_ENUM(name, level, text) name,
@@ -701,10 +713,6 @@ KRC_API enum krc_kind krc_event_kind(const struct krc_event *event);
 /* Returns the severity of an event. */
 KRC_API enum krc_level krc_event_level(const struct krc_event *event);
 
-/* Writes the last error of each broker to `text`, to explain why no records arrive.  If there are
- * no errors, the text is empty. */
-KRC_API void krc_describe_brokers(const krc *krc, char *text, size_t size);
-
 /* ---- Configuration -------------------------------------------------------------------------- */
 
 /* Build a configuration if you need a properties file or callbacks.  docs/reference/properties.md
@@ -776,29 +784,6 @@ KRC_API int krc_open(krc **krc, const krc_config *config, krc_error *error) KRC_
  * private keys and "sasl.jaas.config", it returns "[hidden]". */
 KRC_API const char *krc_config_get(const krc_config *config, const char *name);
 
-/* Returns whether other users can read a configured file that contains a secret.  If so, `text`
- * receives a warning that names the file. */
-KRC_API bool krc_config_warning(const krc_config *config, char *text, size_t size);
-
-/* Explains why a property of other Kafka clients is not needed with krc.  Returns NULL unless
- * krc_config_set accepts this name and value without any effect. */
-KRC_API const char *krc_config_needless(const char *name, const char *value);
-
-/* Returns whether "auto.offset.reset" may skip existing records in a partition that has no
- * committed offset, as latest and by_duration do. */
-KRC_API bool krc_config_skips_existing(const krc_config *config);
-
-/* The description of a property. */
-struct krc_property {
-    const char *name;
-    const char *type;          /* "int", "string", "one of: a, b", ... */
-    const char *default_value; /* "" if there is no default */
-    const char *meaning;
-};
-
-/* Describes the i-th property.  Returns false if there are no more. */
-KRC_API bool krc_config_property(size_t i, struct krc_property *property);
-
 /* ---- Committing ----------------------------------------------------------------------------- */
 
 /*
@@ -863,8 +848,9 @@ KRC_API int krc_commit_async(krc *krc, krc_committed_fn *done, void *arg,
  * batch from the new one.
  *
  * An offset inside a released batch is committed, although krc_position counts only whole released
- * batches.  If krc can no longer count the records before that offset for an offset store (see
- * krc_set_commit_offset), it commits an earlier offset, and raises a note.
+ * batches.  An offset store also needs the number of records before the offset.  krc does not know
+ * it if compaction has left gaps in that batch, or after 65,536 released batches without an
+ * acknowledgement.  It then commits an earlier offset, and raises a note.
  *   - KRC_E_INVALID: the offset is below what was acknowledged, or beyond what was delivered.
  *   - KRC_E_NOT_FOUND: the partition is not assigned.
  */
@@ -872,19 +858,10 @@ KRC_API int krc_ack(krc *krc, const char *topic, int32_t partition, int64_t next
                     krc_error *error) KRC_MUST_USE;
 
 /*
- * Like krc_ack, but first checks that the records are still in the log.  Use it if you keep records
- * for a long time, and pass the krc_batch_topic_id and the leader epoch of their batch.  If the
- * topic was recreated or truncated, so that the records are gone, it acknowledges nothing and
- * returns 1.  An offset that is already acknowledged is not an error.
- */
-KRC_API int krc_ack_checked(krc *krc, const char *topic, int32_t partition, int64_t next_offset,
-                            const struct krc_uuid *topic_id, int32_t leader_epoch,
-                            krc_error *error) KRC_MUST_USE;
-
-/*
  * Acknowledges all records below `next_offset`, which must be inside or at the end of a batch that
- * you still hold.  It checks the log like krc_ack_checked.  If a krc_retry has rewound the
- * partition since this batch was delivered, the records that are delivered again stay unfinished.
+ * you still hold.  If the topic was recreated or truncated, so that the records are gone, it
+ * acknowledges nothing and returns 1.  If a krc_retry has rewound the partition since this batch was
+ * delivered, the records that are delivered again stay unfinished.
  */
 KRC_API int krc_ack_batch(krc_batch *batch, int64_t next_offset, krc_error *error) KRC_MUST_USE;
 
@@ -1085,6 +1062,18 @@ KRC_API int krc_unsubscribe(krc *krc, krc_error *error) KRC_MUST_USE;
  */
 KRC_API bool krc_is_member(const krc *krc);
 
+/*
+ * Lists the partitions of the last KRC_EVENT_ASSIGNED, KRC_EVENT_REVOKED or KRC_EVENT_FENCED, like
+ * krc_list_assignment.  Use it with "rebalance.sets", which makes a poll raise at most one such
+ * event, without a topic and partition.
+ *
+ * A rebalance first revokes partitions, and ends with an assigned set, which may be empty.  An
+ * eager rebalance revokes all partitions, and raises the event even if the member has no
+ * partitions.  Other rebalances list only the partitions that move.
+ */
+KRC_API size_t krc_list_rebalance(const krc *krc, struct krc_assignment_entry *entries,
+                                  size_t capacity);
+
 /* What a transactional producer needs to commit offsets for a member. */
 struct krc_group_metadata {
     const char *group_id, *member_id;
@@ -1189,10 +1178,6 @@ typedef bool krc_token_fn(void *arg, char *text, size_t size, int64_t *expires_m
  * URL or command.
  */
 KRC_API void krc_config_set_token(krc_config *config, krc_token_fn *token, void *arg);
-
-/* Lets `config` use the OAuth tokens of `other`, if both have the same settings for getting
- * tokens. */
-KRC_API void krc_config_share_tokens(krc_config *config, const krc_config *other);
 
 /* ---- Positions and checkpoints -------------------------------------------------------------- */
 
@@ -1373,9 +1358,9 @@ KRC_API int krc_rollback(krc *krc, krc_error *error) KRC_MUST_USE;
 KRC_API int krc_load_topics(krc *krc, const char *const *topics, size_t count,
                             krc_error *error) KRC_MUST_USE;
 
-/* Also requests the eligible leader replicas of the loaded topics.  Before Kafka 4.0, they remain
- * unknown.  It can fail like krc_load_topics. */
-KRC_API int krc_load_eligible_leaders(krc *krc, krc_error *error) KRC_MUST_USE;
+/* Replaces a consumer's "default.api.timeout.ms", and returns the previous value.  This timeout
+ * limits a whole call, however many requests the call makes. */
+KRC_API int krc_swap_timeout(krc *krc, int timeout_ms);
 
 /* A partition of a cluster or a log directory.  `is_internal` and the fields after it are set only
  * for a cluster, and are valid until the next call that waits or polls. */
@@ -1397,6 +1382,9 @@ struct krc_partition {
 /* Describes the i-th partition, in the order of topic and number.  Returns false if there are no
  * more. */
 KRC_API bool krc_source_partition(const krc *krc, size_t i, struct krc_partition *partition);
+
+/* Returns whether a partition is selected. */
+typedef bool krc_wants_fn(void *arg, const char *topic, int32_t partition);
 
 /* A broker.  Its strings are valid until the next call that waits or polls. */
 struct krc_broker {
@@ -1529,34 +1517,6 @@ struct krc_sample {
  * again with a larger array.  An unknown value has no sample.
  */
 KRC_API size_t krc_stats_read(const krc_stats *stats, struct krc_sample *samples, size_t capacity);
-
-/* The description of a metric. */
-struct krc_metric {
-    const char *name; /* such as "krc_partition_lag_offsets" */
-    const char *unit; /* "seconds", "bytes", "offsets" or "" */
-    const char *help;
-    bool is_counter;     /* false for a gauge */
-    bool has_partitions; /* it has one sample per partition */
-};
-
-/* Describes the i-th metric.  Returns false if there are no more. */
-KRC_API bool krc_stats_metric(size_t i, struct krc_metric *metric);
-
-/*
- * Makes a partition's lag count from the offset in your own database instead of from the position,
- * until the partition is unassigned.  It is for programs that store checkpoints, and does nothing
- * if `stats` is NULL.  Returns KRC_E_INVALID if the topic name is not valid, or a number is
- * negative.
- */
-KRC_API int krc_stats_set_saved(krc_stats *stats, const char *topic, int32_t partition,
-                                int64_t next_offset, krc_error *error) KRC_MUST_USE;
-
-/* Counts a transaction of your own database as a successful or failed commit to an offset store.
- * It does nothing if `stats` is NULL. */
-KRC_API void krc_stats_count_commit(krc_stats *stats, bool succeeded);
-
-/* Counts a bad record that your program has set aside.  It does nothing if `stats` is NULL. */
-KRC_API void krc_stats_count_bad_record(krc_stats *stats);
 
 /* ---- Event loops ---------------------------------------------------------------------------- */
 
@@ -1808,44 +1768,11 @@ typedef struct krc_replay_options {
 KRC_API int krc_replay(const krc_config *config, const krc_replay_options *options,
                        krc_error *error) KRC_MUST_USE;
 
-/*
- * Learns whether a replay of a cluster has read all its partitions up to their current ends.  It is
- * called several times a second, in the same way as the callbacks in krc_replay_options, and with
- * their `arg`.
- */
-typedef void krc_caught_up_fn(void *arg, bool is_caught_up);
-
-/* Sets the krc_caught_up_fn of replays that use this configuration.  NULL removes it. */
-KRC_API void krc_config_set_caught_up(krc_config *config, krc_caught_up_fn *caught_up);
-
-/*
- * Like krc_list_offsets, for one KRC_OFFSET_FOR_TIME query per partition that will be read up to
- * `until`.  If `until` is also a time, the call first waits for open transactions that hide the
- * start, which uses up part of the handle's "window.wait.ms".
- *
- * If deleted records may belong to the range, it raises KRC_KIND_WINDOW_UNPROVEN, and the handle's run
- * ends with KRC_E_INCOMPLETE.  With "replay.start.ms", it leaves this check to krc_replay.  Its notes go to the note callback if
- * there is one, or else to the list of findings, or else to the events.
- */
-KRC_API int krc_list_window_starts(krc *handle, struct krc_offset_query *queries, size_t count,
-                                   int64_t until, krc_error *error) KRC_MUST_USE;
-
-/*
- * Checks that no file of an archive is missing, before you read it.  A reader would raise
- * KRC_EVENT_LOST only when it reaches the missing file.
- *
- * Returns KRC_E_INCOMPLETE if an archive in "log.dirs" lists a file of these topics that is missing
- * or too short.  If `count` is 0, it checks all topics.
- */
-KRC_API int krc_check_archives(const krc_config *config, const char *const *topics, size_t count,
-                               krc_error *error) KRC_MUST_USE;
-
 /* ---- Findings ------------------------------------------------------------------------------- */
 
 /*
  * Find out whether anything is missing, as the command does for its exit status.  Replays and the
- * functions of krc-admin.h add findings to their configuration's list.  A program with a consumer
- * adds the events and errors that it gets.
+ * functions of krc-admin.h add findings to their configuration's list.
  *
  *     krc_config_set_findings(config, findings);
  *     if (krc_replay(config, &options, &error) < 0 &&
@@ -1889,9 +1816,6 @@ enum krc_finding_severity {
     KRC_FINDING_FAILED,     /* the job was not done */
 };
 
-/* Returns the name of a severity, such as "note". */
-KRC_API const char *krc_finding_severity_name(enum krc_finding_severity severity);
-
 /* A finding, which belongs to the library.  A field that does not apply is NULL or -1.  Later
  * versions may add fields. */
 struct krc_finding {
@@ -1916,299 +1840,6 @@ KRC_API const struct krc_finding *krc_finding_at(const krc_findings *findings, s
 
 /* Returns how many findings of a kind were added, or -1 if there is no such kind. */
 KRC_API int64_t krc_findings_count_of(const krc_findings *findings, const char *name);
-
-/* Receives a finding.  It may be called from any thread, one call at a time.  It must not add to
- * the list, or call krc_finding_at. */
-typedef void krc_finding_fn(void *arg, const struct krc_finding *finding);
-
-/* Sets a function that receives each finding when it is added.  Call this before the list is
- * used. */
-KRC_API void krc_findings_listen(krc_findings *findings, krc_finding_fn *listener, void *arg);
-
-/* Adds an event that a consumer has raised.  Pass every event. */
-KRC_API void krc_findings_add_event(krc_findings *findings, const struct krc_event *event);
-
-/* Adds an error that a consumer has returned.  Pass every error. */
-KRC_API void krc_findings_add_error(krc_findings *findings, const krc_error *error);
-
-/* Adds a partition's account when reading has ended.  It counts only if it shows a loss that the
- * list does not know about, for example because events were dropped. */
-KRC_API void krc_findings_add_account(krc_findings *findings, const char *topic, int32_t partition,
-                                      const struct krc_account *account);
-
-/* Returns whether a partition is selected. */
-typedef bool krc_wants_fn(void *arg, const char *topic, int32_t partition);
-
-/*
- * Adds a finding if the checkpoints of the consumer's log directories list partitions that have no
- * directory.  krc_source_partition omits such partitions, so call this before you read or replay
- * whole topics.  `wants` selects the partitions, or is NULL for all of them, and `until` is as in
- * krc_assign.
- */
-KRC_API void krc_findings_add_absent(krc_findings *findings, const krc *krc, krc_wants_fn *wants,
-                                     void *arg, int64_t until);
-
-/* Lets krc_stats_text count the findings of this list by kind.  Call it before the metrics are
- * read. */
-KRC_API void krc_stats_set_findings(krc_stats *stats, const krc_findings *findings);
-
-/* A kind of finding, as `krc help` prints it.  Later versions may add fields. */
-struct krc_finding_kind {
-    const char *name;
-    enum krc_finding_severity severity;
-    const char *cause, *cure;
-    /* may grow */
-};
-
-/* Returns the i-th kind of finding, or NULL if there are no more. */
-KRC_API const struct krc_finding_kind *krc_finding_kind_at(size_t i);
-
-/* ---- Language bindings ---------------------------------------------------------------------- */
-
-/* Write a binding for another language, or a layer that imitates another client. */
-
-/* A range [start, end) in the bytes of a batch.  For a null value, both positions are -1. */
-struct krc_span {
-    int64_t start, end;
-};
-
-/* A record, as positions in the bytes of its batch. */
-struct krc_record_spans {
-    int64_t offset, timestamp_ms;
-    struct krc_span key, value, headers;
-};
-
-/*
- * Describes many records at once, for languages in which one call per record is slow.  It covers
- * all records that krc_next has not returned yet, and krc_next still returns them afterwards.
- * `spans` must have room for the `records` of struct krc_batch_info.  Returns the bytes that
- * contain the records, which are valid until the batch is released.
- */
-KRC_API struct krc_bytes krc_batch_spans(const krc_batch *batch, struct krc_record_spans *spans);
-
-/*
- * Frees the records of a batch, once the application has copied them.  You still hold the batch,
- * and can pass it to krc_done or krc_retry, but it no longer counts toward "buffered.max.bytes".
- * Like krc_release, this call uses the handle.
- */
-KRC_API void krc_drop_records(krc_batch *batch);
-
-/* Makes a consumer record its metrics in `stats`, which may be NULL, and returns the previous
- * krc_stats.  The consumer must have no assigned partitions. */
-KRC_API krc_stats *krc_swap_stats(krc *krc, krc_stats *stats);
-
-/* Replaces a consumer's "default.api.timeout.ms", and returns the previous value.  This timeout
- * limits a whole call, however many requests the call makes. */
-KRC_API int krc_swap_timeout(krc *krc, int timeout_ms);
-
-/* Replaces a consumer's "max.poll.records", starting with its next batch.  A value below 1 counts
- * as 1. */
-KRC_API void krc_set_max_poll_records(krc *krc, int32_t records);
-
-/*
- * Makes the consumer the only member of a group without a coordinator, so that it gets all
- * partitions of these topics.  All events and calls of a member apply.  It commits to the offset
- * store; log directories without a store get one in memory.  If nothing is committed, their
- * partitions start at the log start offset.  They end as usual.
- *   - KRC_E_STATE: the consumer reads a cluster, and has no offset store.
- *   - KRC_E_NOT_FOUND: the log directories contain none of the topics.
- */
-KRC_API int krc_join_alone(krc *krc, const char *const *topics, size_t count,
-                           krc_error *error) KRC_MUST_USE;
-
-/*
- * Lists the partitions of the last KRC_EVENT_ASSIGNED, KRC_EVENT_REVOKED or KRC_EVENT_FENCED, like
- * krc_list_assignment.  Use it with "rebalance.sets", which makes a poll raise at most one such
- * event, without a topic and partition.
- *
- * A rebalance first revokes partitions, and ends with an assigned set, which may be empty.  An
- * eager rebalance revokes all partitions, and raises the event even if the member has no
- * partitions.  Other rebalances list only the partitions that move.
- */
-KRC_API size_t krc_list_rebalance(const krc *krc, struct krc_assignment_entry *entries,
-                                  size_t capacity);
-
-/* The state of the connections to a broker. */
-enum krc_broker_state {
-    KRC_BROKER_UNUSED, /* it has no connection, and none has failed */
-    KRC_BROKER_CONNECTING,
-    KRC_BROKER_DOWN, /* a connection has failed, and no other one works */
-    KRC_BROKER_UP,
-};
-
-/* The traffic with a broker or a bootstrap server, since krc first learned of it. */
-struct krc_broker_traffic {
-    int32_t id; /* -1 for a bootstrap server */
-    enum krc_broker_state state;
-    char address[272]; /* HOST:PORT */
-    char error[400];   /* why a connection has failed, or "" if all have worked since */
-    int64_t connects, failures;
-    int64_t requests, responses, in_flight;
-    int64_t sent_bytes, received_bytes;
-    int64_t response_ms;            /* the sum of the times from a request to its response */
-    int64_t throttles, throttle_ms; /* how often, and how long in total, a quota has delayed krc */
-};
-
-/* Describes the traffic with each broker.  It writes up to `capacity` entries, and returns their
- * total number. */
-KRC_API size_t krc_list_traffic(const krc *krc, struct krc_broker_traffic *entries,
-                                size_t capacity);
-
-/* The data that krc has fetched for a partition, and that no poll has returned yet. */
-struct krc_fetched {
-    int32_t broker;      /* the broker that the partition is fetched from, or -1 */
-    int64_t next_offset; /* where the next fetch starts; -1 if unknown */
-    int64_t bytes;
-    int64_t log_start_offset; /* from the newest response; -1 if unknown */
-};
-
-/* Fills in `fetched` for an assigned partition.  Returns false if the partition is not being read
- * from a cluster. */
-KRC_API bool krc_describe_fetched(const krc *krc, const char *topic, int32_t partition,
-                                  struct krc_fetched *fetched);
-
-/*
- * Sets the offset that the next commit stores for an assigned partition.  It is for applications
- * that track offsets themselves.
- *
- * Before the partition's first batch, you may set any offset, and reading starts there.  The call
- * may then wait for the cluster's metadata, like krc_load_topics.
- *
- * Afterwards, the call acknowledges like krc_ack.  With an offset store, it returns 1 if krc can no
- * longer count the records before the offset.  This happens inside a released batch in which
- * compaction has left gaps, and after 65,536 released batches, across all partitions, without an
- * acknowledgement.
- *   - KRC_E_INVALID: the offset is below an acknowledged offset, or beyond the position; call
- *     krc_seek first.
- *   - KRC_E_NOT_FOUND: the partition is not assigned, or does not exist in the cluster.
- */
-KRC_API int krc_set_commit_offset(krc *krc, const char *topic, int32_t partition, int64_t offset,
-                                  krc_error *error) KRC_MUST_USE;
-
-/* Which offset is committed for a staged offset. */
-enum krc_staging_mode {
-    KRC_STAGE_EXACTLY,
-    /* An acknowledged offset also skips the markers that were read after it. */
-    KRC_STAGE_PAST_MARKERS,
-};
-
-/*
- * Starts timed commits of the offsets that you pass to krc_stage_offset, like librdkafka's stored
- * offsets.  Every `interval_ms`, each staged offset that is beyond the committed one is sent to the
- * group.  Polls make these commits, and so does the thread of "work.between.polls".
- *
- * Returns KRC_E_STATE if there is no group, if there is an offset store, or with
- * "enable.auto.commit".
- */
-KRC_API int krc_begin_staging(krc *krc, int interval_ms, enum krc_staging_mode mode,
-                              krc_error *error) KRC_MUST_USE;
-
-/*
- * Replaces the staged offset of an assigned partition, and copies its metadata.  A negative offset
- * removes the staged offset.  It is also removed, without a commit, when the partition is revoked,
- * truncated or recreated.
- */
-KRC_API int krc_stage_offset(krc *krc, const struct krc_exact_offset *offset,
-                             krc_error *error) KRC_MUST_USE;
-
-/* The result of a timed commit of staged offsets. */
-struct krc_staged_commit {
-    const krc_error *error; /* its code is 0 after a success */
-    const struct krc_committed_query *offsets;
-    size_t count;
-};
-
-/*
- * Takes the oldest result of the timed commits, or returns false if there is no result.  It is
- * valid until you take the next result.  krc keeps the newest 64 results.  If `commit` is NULL, the
- * call only checks whether there is a result.
- */
-KRC_API bool krc_next_staged_commit(krc *krc, struct krc_staged_commit *commit);
-
-/*
- * Like krc_commit_exactly, but commits to the group in the background.  It waits only for the
- * metadata of a topic that is not known yet.  The offsets are copied, and `done` is called as in
- * krc_commit_async.
- *   - KRC_E_BUSY: a commit is in progress.
- *   - KRC_E_STATE: there is an offset store.
- */
-KRC_API int krc_commit_exactly_async(krc *krc, const struct krc_exact_offset *offsets, size_t count,
-                                     krc_committed_fn *done, void *arg,
-                                     krc_error *error) KRC_MUST_USE;
-
-/* ---- Arrow ---------------------------------------------------------------------------------- */
-
-/* Collect records in columns, and export them through Arrow's C data interface.  libkrc-core does
- * not include this. */
-
-/*
- * A builder for the columns that docs/reference/tables.md describes.  It follows "decode.key",
- * "decode.value", "columns.portable" and "record.filter".  Its notes go to the function of
- * krc_config_set_note.  Only one thread may use it at a time.  Once it has failed to get a schema or
- * to allocate memory, all its calls fail.
- */
-typedef struct krc_arrow krc_arrow;
-
-/* Creates a builder. */
-KRC_API int krc_arrow_new(krc_arrow **arrow, const krc_config *config,
-                          krc_error *error) KRC_MUST_USE;
-
-/* Frees a builder, after reporting like krc_arrow_report. */
-KRC_API void krc_arrow_free(krc_arrow *arrow);
-
-/* Returns whether the columns depend on the records' schemas, so that you should call
- * krc_arrow_preview first. */
-KRC_API bool krc_arrow_needs_preview(const krc_arrow *arrow);
-
-/*
- * Chooses the columns from a sample batch, as krc_batch_spans describes it.  If records name their
- * schemas, the columns cover the previewed batches, and all versions of their topics' subjects.
- *
- * krc_arrow_add, krc_arrow_fill, krc_arrow_schema and krc_arrow_take make the columns final.
- */
-KRC_API int krc_arrow_preview(krc_arrow *arrow, const struct krc_batch_info *info,
-                              const uint8_t *data, const struct krc_record_spans *spans,
-                              krc_error *error) KRC_MUST_USE;
-
-/*
- * Adds the records of a batch, as krc_batch_spans describes them.
- *   - KRC_E_MISMATCH with the kind KRC_KIND_NULL_ROWS: a record cannot be decoded, does not fit the
- *     columns, or has fields that its schema file does not declare.  The error names one such
- *     record.  All records are added nevertheless, so you may continue: what is missing is null,
- *     and "key_bytes" or "value_bytes" contains the data.
- *   - KRC_E_CORRUPT with the kind KRC_KIND_UNUSABLE_SCHEMA: the same for a record whose schema id
- *     avro:FILE does not accept.
- *
- * With "arrow.strict=false", neither is an error.
- */
-KRC_API int krc_arrow_add(krc_arrow *arrow, const struct krc_batch_info *info, const uint8_t *data,
-                          const struct krc_record_spans *spans, krc_error *error) KRC_MUST_USE;
-
-/*
- * Polls for up to `timeout_ms`, which must not be negative, and adds the records without
- * acknowledging them.  Returns 1 if there are enough records for an array (about 8 MiB), and
- * otherwise 0.  Its errors and events are those of krc_poll and krc_arrow_add.
- */
-KRC_API int krc_arrow_fill(krc_arrow *arrow, krc *consumer, int timeout_ms,
-                           krc_error *error) KRC_MUST_USE;
-
-struct ArrowSchema;
-
-/* Exports the columns as a struct type.  The caller releases the schema, and may keep it after
- * krc_arrow_free. */
-KRC_API int krc_arrow_schema(krc_arrow *arrow, struct ArrowSchema *schema,
-                             krc_error *error) KRC_MUST_USE;
-
-struct ArrowArray;
-
-/* Exports the records that were added since the last call, or discards them if `array` is NULL.
- * The caller releases the array, and may keep it after krc_arrow_free. */
-KRC_API int krc_arrow_take(krc_arrow *arrow, struct ArrowArray *array,
-                           krc_error *error) KRC_MUST_USE;
-
-/* With "arrow.strict=false", raises a note that says how many keys and values could not be decoded
- * since the last call, if there were any. */
-KRC_API void krc_arrow_report(krc_arrow *arrow);
 
 /* ---- Version -------------------------------------------------------------------------------- */
 
@@ -2239,7 +1870,7 @@ KRC_API void krc_use_work_between_polls(void);
 
 /*
  * Adds the reading of archives through "log.dirs".  The flags from pkg-config and CMake add this
- * code anyway, unless you define KRC_WITHOUT_ARCHIVES.  A call of krc_replay, krc_check_archives or
+ * code anyway, unless you define KRC_WITHOUT_ARCHIVES.  A call of krc_replay or
  * krc_admin_open also adds it.
  *
  * Without this code, a consumer reads only a local directory of segments whose krc.db shows that

@@ -14,9 +14,9 @@ $P/manual $P/completions: $P/%: $P/%.o $(filter-out %/main.o,$(CMD_OBJ)) $(BUILD
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(LIBS)
 $P/man/krc.1: $P/manual
 	@mkdir -p $(@D) && $< $(@D)
-$P/man/libkrc.3: include/krc.h
-$P/man/libkrc-admin.3: include/krc-admin.h
-$P/man/libkrc.3 $P/man/libkrc-admin.3: packaging/reference.awk
+PUBLIC_HEADERS := $(notdir $(wildcard include/*.h))
+HEADER_PAGES   := $(PUBLIC_HEADERS:%.h=lib%.3)
+$P/man/lib%.3: include/%.h packaging/reference.awk
 	@mkdir -p $(@D) && awk -f packaging/reference.awk $(filter %.h,$^) > $@
 $P/krc.bash $P/krc.zsh $P/krc.fish: $P/krc.%: $P/completions packaging/krc.%
 	@{ cat packaging/krc.$*; echo; $< $*; } > $@
@@ -50,11 +50,11 @@ FOLDERS = $(BINDIR) $(LIBDIR)/pkgconfig $(LIBDIR)/cmake/krc $(INCLUDEDIR) $(DATA
 
 .PHONY: install
 install: ## into PREFIX (/usr/local); LIBDIR, DESTDIR, ...
-install: all $P/man/krc.1 $P/man/libkrc.3 $P/man/libkrc-admin.3 $P/krc.bash $P/krc.zsh $P/krc.fish \
+install: all $P/man/krc.1 $(HEADER_PAGES:%=$P/man/%) $P/krc.bash $P/krc.zsh $P/krc.fish \
          $P/krc.pc $P/krcConfig.cmake $P/krcConfigVersion.cmake
 	@install -d $(FOLDERS:%=$(ROOT)%)
 	@install -m 755 $(BUILD)/krc $(ROOT)$(BINDIR)/krc
-	@$(PUT) include/krc.h include/krc-admin.h $(ROOT)$(INCLUDEDIR)
+	@$(PUT) include/*.h $(ROOT)$(INCLUDEDIR)
 	@$(PUT) $(BUILD)/libkrc.a $(BUILD)/libkrc-core.a $(ROOT)$(LIBDIR)
 	@$(PUT) $(BUILD)/$(SHARED) $(ROOT)$(LIBDIR)/$(SHARED_FILE)
 	@$(if $(FOR_MACOS),install_name_tool -id $(LIBDIR)/$(SONAME) $(ROOT)$(LIBDIR)/$(SHARED_FILE))
@@ -75,10 +75,10 @@ install: all $P/man/krc.1 $P/man/libkrc.3 $P/man/libkrc-admin.3 $P/krc.bash $P/k
 
 .PHONY: uninstall
 uninstall: ## what make install has installed, with the same PREFIX
-	@rm -f $(ROOT)$(BINDIR)/krc $(ROOT)$(INCLUDEDIR)/krc.h $(ROOT)$(LIBDIR)/libkrc.* \
-	    $(ROOT)$(INCLUDEDIR)/krc-admin.h $(ROOT)$(DATADIR)/man/man3/libkrc-admin.3 \
+	@rm -f $(ROOT)$(BINDIR)/krc $(ROOT)$(LIBDIR)/libkrc.* \
+	    $(PUBLIC_HEADERS:%=$(ROOT)$(INCLUDEDIR)/%) $(HEADER_PAGES:%=$(ROOT)$(DATADIR)/man/man3/%) \
 	    $(ROOT)$(LIBDIR)/pkgconfig/krc.pc $(ROOT)$(DATADIR)/man/man1/krc.1 \
-	    $(ROOT)$(DATADIR)/man/man1/krc-*.1 $(ROOT)$(DATADIR)/man/man3/libkrc.3 \
+	    $(ROOT)$(DATADIR)/man/man1/krc-*.1 \
 	    $(ROOT)$(DATADIR)/bash-completion/completions/krc $(ROOT)$(ZSHDIR)/_krc \
 	    $(ROOT)$(DATADIR)/fish/vendor_completions.d/krc.fish
 	@rm -f $(ROOT)$(LIBDIR)/libkrc-core.a $(MODULE_DIRS:%=$(ROOT)%/krc-protobuf.so)

@@ -1,6 +1,8 @@
 /*
  * The base of krc.Batch: a copy of the records, and where each field is in it.
  */
+#include <krc-bindings.h>
+
 #include "python/extension.h"
 
 PyTypeObject *batch_type;

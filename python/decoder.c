@@ -2,6 +2,8 @@
  * decoded_values() and its relatives.  They hold the GIL and never wait.  If a schema is missing or a record
  * is bad, they ask python/krc/_decoding.py, which fetches the schema or raises the exception.
  */
+#include <krc-bindings.h>
+
 #include "python/extension.h"
 
 /* The base of _decoding.Decoder, which owns the pointer. */

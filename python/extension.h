@@ -8,7 +8,7 @@
 #define PY_SSIZE_T_CLEAN
 #define Py_LIMITED_API 0x030A0000
 #include <Python.h>
-#include <krc.h>
+#include <krc-bindings.h>
 #include <structmember.h>
 
 #include "output/decode/binding.h"

@@ -1,6 +1,8 @@
 /*
  * krc.Record.  It points into its batch, and makes a field's object only when that is asked for.
  */
+#include <krc-bindings.h>
+
 #include "python/extension.h"
 
 enum { ROW = sizeof(struct krc_record_spans) / sizeof(int64_t) };

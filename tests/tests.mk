@@ -181,7 +181,7 @@ $(GENERATOR)/%.md: $(GENERATOR)/%.o $(BUILD)/libkrc.a
 	@$(GENERATOR)/$* > $@
 
 REFERENCE := $(BUILD)/docs/reference
-C_REFERENCE := $(REFERENCE)/krc $(REFERENCE)/krc-admin
+C_REFERENCE := $(patsubst include/%.h,$(REFERENCE)/%,$(wildcard include/*.h))
 $(C_REFERENCE:=.md): $(REFERENCE)/%.md: include/%.h $(wildcard include/*.h) consumer/config/property_list.h \
                                         docs/generate/headers.py docs/generate/comments.py
 	@rm -rf $(REFERENCE)/$* && $(CLANG_PYTHON) -B docs/generate/headers.py $< $(REFERENCE)
@@ -236,7 +236,7 @@ HEADER_FLAGS := -Wall -Wextra -Wpedantic -Werror -Iinclude -fsyntax-only
 
 .PHONY: header
 header: ## compile each public header as C11 and C++17
-	@scripts/tally header $(foreach h,krc.h krc-admin.h, \
+	@scripts/tally header $(foreach h,$(notdir $(wildcard include/*.h)), \
 	    $(foreach cc,gcc clang,"$(cc) -std=c11 $(HEADER_FLAGS) -x c include/$(h)") \
 	    $(foreach cxx,g++ clang++,"$(cxx) -std=c++17 $(HEADER_FLAGS) -x c++ include/$(h)"))
 

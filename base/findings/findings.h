@@ -8,6 +8,7 @@
 #ifndef KRC_BASE_FINDINGS_FINDINGS_H
 #define KRC_BASE_FINDINGS_FINDINGS_H
 
+#include <krc-bindings.h>
 #include <krc-admin.h>
 #include <pthread.h>
 #include <stdatomic.h>

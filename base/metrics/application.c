@@ -1,6 +1,7 @@
 /*
  * The metrics that an application reports if it keeps its checkpoints in its own database.
  */
+#include <krc-bindings.h>
 #include <string.h>
 
 #include "base/metrics/stats.h"

@@ -1,6 +1,7 @@
 /*
  * Reads the values of metrics, with their names and descriptions.
  */
+#include <krc-bindings.h>
 #include <string.h>
 
 #include "base/clock.h"

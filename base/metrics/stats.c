@@ -3,6 +3,7 @@
  */
 #include "base/metrics/stats.h"
 
+#include <krc-bindings.h>
 #include <pthread.h>
 #include <search.h>
 #include <string.h>

@@ -2,6 +2,7 @@
  * Writes metrics in Prometheus' text format 0.0.4, or as OpenMetrics 1.0.  OpenMetrics describes a
  * counter by its name without "_total", has units, and marks its end.
  */
+#include <krc-bindings.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>

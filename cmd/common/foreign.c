@@ -1,6 +1,7 @@
 /* Judges the properties of -X that the command does not use; see foreign.h. */
 #include "cmd/common/foreign.h"
 
+#include <krc-bindings.h>
 #include <string.h>
 
 #include "cmd/common/library.h"

@@ -3,6 +3,7 @@
  */
 #include "cmd/common/help.h"
 
+#include <krc-bindings.h>
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>

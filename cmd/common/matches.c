@@ -4,6 +4,7 @@
  */
 #include "cmd/common/matches.h"
 
+#include <krc-bindings.h>
 #include <stdlib.h>
 
 #include "cmd/common/report.h"

@@ -5,6 +5,8 @@
 #ifndef KRC_CMD_MATCHES_H
 #define KRC_CMD_MATCHES_H
 
+#include <krc-bindings.h>
+
 #include "cmd/common/admin.h"
 #include "cmd/common/source.h"
 #include "cmd/common/verdict.h"

@@ -3,6 +3,7 @@
  */
 #include "cmd/common/partitions.h"
 
+#include <krc-bindings.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

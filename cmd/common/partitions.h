@@ -2,6 +2,8 @@
 #ifndef KRC_CMD_PARTITIONS_H
 #define KRC_CMD_PARTITIONS_H
 
+#include <krc-bindings.h>
+
 #include "cmd/common/source.h"
 
 /*

@@ -3,6 +3,7 @@
  */
 #include "cmd/common/report.h"
 
+#include <krc-bindings.h>
 #include <errno.h>
 #include <poll.h>
 #include <stdarg.h>

@@ -3,6 +3,7 @@
  */
 #include "cmd/common/source.h"
 
+#include <krc-bindings.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

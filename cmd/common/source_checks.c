@@ -1,6 +1,7 @@
 /*
  * Chooses the source of records once all flags are set, and checks that they make sense together.
  */
+#include <krc-bindings.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

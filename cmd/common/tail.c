@@ -6,6 +6,7 @@
  */
 #include "cmd/common/tail.h"
 
+#include <krc-bindings.h>
 #include <stdlib.h>
 
 #include "cmd/common/library.h"

@@ -5,6 +5,7 @@
  */
 #include "cmd/common/verdict.h"
 
+#include <krc-bindings.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>

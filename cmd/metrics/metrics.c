@@ -4,6 +4,7 @@
  */
 #include "cmd/metrics/metrics.h"
 
+#include <krc-bindings.h>
 #include <errno.h>
 #include <poll.h>
 #include <pthread.h>

@@ -4,6 +4,7 @@
  */
 #include "cmd/offsets/migrate.h"
 
+#include <krc-bindings.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,6 +1,7 @@
 /*
  * krc offsets migrate: selects the group's offsets, makes the plan, and applies it.
  */
+#include <krc-bindings.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>

@@ -3,6 +3,8 @@
  * only what is committed.  A partition that is not assigned is assigned temporarily, until the call
  * returns.
  */
+#include <krc-bindings.h>
+
 #include "base/names.h"
 #include "consumer/commit/private.h"
 

@@ -2,6 +2,8 @@
  * Implements krc_set_commit_offset, which seeks if no batch was delivered yet, and otherwise
  * acknowledges.
  */
+#include <krc-bindings.h>
+
 #include "consumer/commit/private.h"
 
 /* ---- Before the first batch ------------------------------------------------------------------ */

@@ -1,5 +1,7 @@
 /* Commits at intervals the offsets that the application has set with krc_stage_offset, and queues
  * the results. */
+#include <krc-bindings.h>
+
 #include "base/vec.h"
 #include "consumer/commit/private.h"
 

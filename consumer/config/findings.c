@@ -4,6 +4,8 @@
  */
 #include "consumer/config/findings.h"
 
+#include <krc-bindings.h>
+
 #include "consumer/config/config.h"
 
 struct krc_findings krc_findings_for(const krc_config *config)

@@ -1,4 +1,5 @@
 /* Recognises property names that krc does not have: other Kafka clients' names, and typos. */
+#include <krc-bindings.h>
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>

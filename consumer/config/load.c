@@ -2,6 +2,7 @@
  * Loads a properties file into a configuration, for krc_config_load and for the property
  * "config.file".  Because of that property, krc_config_set is in this file, too.
  */
+#include <krc-bindings.h>
 #include <stdlib.h>
 #include <string.h>
 

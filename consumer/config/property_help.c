@@ -3,6 +3,8 @@
  */
 #include "consumer/config/property_help.h"
 
+#include <krc-bindings.h>
+
 #include "consumer/config/properties.h"
 #include "consumer/config/property_list.h"
 

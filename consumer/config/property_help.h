@@ -4,7 +4,7 @@
 #ifndef KRC_CONSUMER_CONFIG_PROPERTY_HELP_H
 #define KRC_CONSUMER_CONFIG_PROPERTY_HELP_H
 
-#include <krc.h>
+#include <krc-bindings.h>
 
 /* Calls `on_group` with the title of each group, and then `on_property` for each of its
  * properties. */

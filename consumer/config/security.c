@@ -1,6 +1,7 @@
 /* Collects the TLS and SASL settings from the properties, and checks that they are consistent. */
 #include "consumer/config/security.h"
 
+#include <krc-bindings.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -1,4 +1,5 @@
 /* Sets, copies and merges configurations, and records where each property was set. */
+#include <krc-bindings.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

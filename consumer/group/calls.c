@@ -2,6 +2,7 @@
  * Implements a member's public calls: joining, changing topics, unsubscribing, staying alive
  * between polls, and getting its group metadata.
  */
+#include <krc-bindings.h>
 #include <string.h>
 
 #include "consumer/group/private.h"

@@ -4,6 +4,7 @@
  */
 #include "consumer/source/cluster_source.h"
 
+#include <krc-bindings.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,7 @@
 /*
  * Prints docs/reference/findings.md from the table of findings.
  */
-#include <krc.h>
+#include <krc-bindings.h>
 #include <stdio.h>
 
 static const char *const introduction[] = {

@@ -15,7 +15,7 @@ from pathlib import Path
 from clang.cindex import Cursor, CursorKind, Diagnostic, Index, TokenKind, TranslationUnit
 from comments import Links, anchor, as_markdown, comment_text, table
 
-HEADERS = Path("include/krc.h"), Path("include/krc-admin.h")
+HEADERS = sorted(Path("include").glob("*.h"))
 SUBJECT = re.compile(r"/\* -+ (.*?) -+ \*/")
 COMMENT = re.compile(r"(?s) */\*.*?\*/")
 ATTRIBUTE = re.compile(r"KRC_(API|ANONYMOUS)\s+|\s+KRC_MUST_USE")

@@ -1,7 +1,7 @@
 /*
  * Prints docs/reference/metrics.md from the table of metrics.
  */
-#include <krc.h>
+#include <krc-bindings.h>
 #include <stdio.h>
 
 static void print_table(const char *title, bool has_partitions)

@@ -1,6 +1,7 @@
 /*
  * Prints docs/reference/properties.md from the table of properties.
  */
+#include <krc-bindings.h>
 #include <stdio.h>
 #include <string.h>
 

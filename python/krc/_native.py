@@ -1,4 +1,4 @@
-"""krc.h for ctypes.  tests/unit/python/test_header.py lets a C compiler compare the two."""
+"""krc.h and krc-bindings.h for ctypes.  tests/unit/python/test_header.py compares them."""
 import ctypes
 import importlib
 import os

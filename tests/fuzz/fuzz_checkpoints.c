@@ -5,6 +5,8 @@
  * Rules: errors are explained; no text makes krc invent, repeat or silently drop a record after the
  * start; the account adds up; names from checkpoints are valid topic names.
  */
+#include <krc-bindings.h>
+
 #include "backup/verify/logs.h"
 #include "base/findings/findings.h"
 #include "base/names.h"

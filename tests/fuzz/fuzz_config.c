@@ -2,6 +2,7 @@
  * Properties, one NAME=VALUE per line.  An accepted value is returned unchanged; a rejected one
  * does not change the old value, and has an error message.
  */
+#include <krc-bindings.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,5 +1,6 @@
 #include "tests/lives/commands.h"
 
+#include <krc-bindings.h>
 #include <limits.h>
 #include <stdio.h>
 

@@ -1,6 +1,7 @@
 /*
  * The workers of a member.  They run between its polls, in an order that the seed chooses.
  */
+#include <krc-bindings.h>
 #include <stdlib.h>
 
 #include "tests/simulation/simulation.h"

@@ -4,6 +4,8 @@
 #ifndef KRC_TESTS_MEMBER_H
 #define KRC_TESTS_MEMBER_H
 
+#include <krc-bindings.h>
+
 #include "consumer/private.h"
 #include "tests/support/consume.h"
 #include "tests/support/coordinator.h"

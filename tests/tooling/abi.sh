@@ -9,12 +9,12 @@ cp packaging/check-abi packaging/libkrc.abi "$dir/packaging"
 
 # build EDIT: a library of empty functions, from the headers after a sed script on $header
 build() {
-    cp include/krc.h include/krc-admin.h "$dir/include"
+    cp include/*.h "$dir/include"
     sed "$1" "include/$header" >"$dir/include/$header"
     [ -z "$1" ] || ! cmp -s "include/$header" "$dir/include/$header" || same "$1" "an edit" "none"
-    awk 'BEGIN { print "#include <krc-admin.h>" } /^KRC_API/ { open = 1 }
+    awk 'BEGIN { print "#include <krc-admin.h>\n#include <krc-bindings.h>" } /^KRC_API/ { open = 1 }
         open { sub(/ KRC_MUST_USE/, ""); open = !sub(/;.*/, " {}"); print }' \
-        "$dir/include/krc.h" "$dir/include/krc-admin.h" >"$dir/empty.c"
+        "$dir"/include/*.h >"$dir/empty.c"
     # The library also exports this function for the Python package, so the dump has it.
     echo 'const void *krc_private_decoder_binding(void) {}' >>"$dir/empty.c"
     (cd "$dir" && ${CC:-cc} -w -g -fPIC -shared -Wl,-soname,libkrc.so.1 -Iinclude empty.c -o empty.so)

@@ -16,7 +16,7 @@ cp -pR LICENSE Makefile include base kafka offsets txnfilter store consumer scri
 # ---- As one file
 succeeds make -C "$tree" core-amalgamation
 same 'what is compiled for it' '' "$(find "$tree/build" -name '*.o')"
-same 'its files' 'krc-core.c krc.h' "$(cd "$tree/build/amalgamation" && echo *)"
+same 'its files' 'krc-bindings.h krc-core.c krc.h' "$(cd "$tree/build/amalgamation" && echo *)"
 one=$tree/build/amalgamation/krc-core.c
 same 'its licence' 1 "$(grep -c '^ \* Redistribution and use' "$one")"
 succeeds clang -Wall -Wextra -Werror -DNDEBUG -D_GNU_SOURCE -fsyntax-only "$one"

@@ -78,7 +78,7 @@ fi
 for page in krc.1 krc-read.1 krc-offsets-reset.1; do
     same "$page" 1 "$(grep -c '^.SH NAME' "$PREFIX/share/man/man1/$page")"
 done
-for name in krc krc-admin; do
+for name in krc krc-admin krc-bindings; do
     sed 's/\\//g' "$PREFIX/share/man/man3/lib$name.3" >"$dir/manual"
     for function in $(sed -n 's/^KRC_API .*\<\(krc_[a-z_]*\)(.*/\1/p' "$PREFIX/include/$name.h" 2>&1); do
         grep -q "^ *[a-z].*\<$function(" "$dir/manual" || echo "$function"

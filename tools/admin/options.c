@@ -3,6 +3,7 @@
  */
 #include "admin/options.h"
 
+#include <krc-bindings.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -4,6 +4,7 @@
  */
 #include "backup/back_up.h"
 
+#include <krc-bindings.h>
 #include <stdatomic.h>
 #include <time.h>
 

@@ -1,6 +1,7 @@
 /* Keeps the number of partitions that each topic had when a replay began. */
 #include "replay/added.h"
 
+#include <krc-bindings.h>
 #include <stdio.h>
 #include <stdlib.h>
 

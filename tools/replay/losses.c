@@ -5,6 +5,7 @@
  */
 #include "replay/losses.h"
 
+#include <krc-bindings.h>
 #include <stdio.h>
 #include <string.h>
 

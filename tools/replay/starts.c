@@ -6,6 +6,7 @@
  */
 #include "replay/starts.h"
 
+#include <krc-bindings.h>
 #include <stdarg.h>
 #include <stdio.h>
 

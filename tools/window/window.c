@@ -3,6 +3,7 @@
  */
 #include "window/window.h"
 
+#include <krc-bindings.h>
 #include <stdlib.h>
 
 #include "archive/reading/partition.h"

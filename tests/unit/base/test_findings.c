@@ -1,6 +1,8 @@
 /*
  * Lists of findings.  tests/unit/python/test_findings.py makes each kind.
  */
+#include <krc-bindings.h>
+
 #include "base/findings/findings.h"
 #include "tests/support/run.h"
 

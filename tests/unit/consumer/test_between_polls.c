@@ -1,6 +1,7 @@
 /*
  * What the heartbeat thread does, and must not do, under work.between.polls.
  */
+#include <krc-bindings.h>
 #include <poll.h>
 #include <pthread.h>
 #include <sqlite3.h>

@@ -1,6 +1,8 @@
 /*
  * krc_set_commit_offset: what krc_commit commits after it.
  */
+#include <krc-bindings.h>
+
 #include "tests/support/online.h"
 
 static void setup(void)

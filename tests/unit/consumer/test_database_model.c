@@ -10,6 +10,7 @@
  * Odd seeds recover with krc_rollback, and even seeds with seeks to KRC_STORED.
  * FIRST_SEED and SEEDS choose the runs.  A failure prints its seed and its steps.
  */
+#include <krc-bindings.h>
 #include <errno.h>
 #include <string.h>
 #include <unistd.h>

@@ -1,6 +1,7 @@
 /*
  * Only finished work is committed: with seeks, rebalances, and workers in any order.
  */
+#include <krc-bindings.h>
 #include <pthread.h>
 
 #include "tests/support/member.h"

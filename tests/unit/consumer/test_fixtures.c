@@ -3,6 +3,7 @@
  * of Kafka's own consumer; also with indexes and snapshots that are missing, old, incomplete or
  * wrong.
  */
+#include <krc-bindings.h>
 #include <check.h>
 #include <dirent.h>
 #include <stdio.h>

@@ -1,6 +1,7 @@
 /*
  * A consumer inside a service: it neither harms its host nor stalls without a word.
  */
+#include <krc-bindings.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/wait.h>

@@ -1,6 +1,7 @@
 /*
  * Where a merged batch ends, and what it holds.  These tests judge the mutants of consumer/merge.c.
  */
+#include <krc-bindings.h>
 #include <stdio.h>
 
 #include "consumer/merge.h"

@@ -1,6 +1,7 @@
 /*
  * Reading from a cluster through the public API, and queries of offsets and topics.
  */
+#include <krc-bindings.h>
 #include <poll.h>
 #include <pthread.h>
 #include <stdio.h>

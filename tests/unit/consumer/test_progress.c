@@ -2,6 +2,7 @@
  * Commits keep up with the work: after skips and retries, past markers, with slow records, and when the
  * application stops.
  */
+#include <krc-bindings.h>
 #include <unistd.h>
 #include <uv.h>
 

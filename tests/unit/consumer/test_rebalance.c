@@ -1,6 +1,7 @@
 /*
  * Whole sets, unsubscribing, manual commits, and the member of log directories.
  */
+#include <krc-bindings.h>
 #include <stdio.h>
 
 #include "tests/support/member.h"

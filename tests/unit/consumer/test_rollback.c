@@ -2,6 +2,7 @@
  * Tests how a consumer recovers from rollbacks and locks of the application's database.  Tests with
  * `_i` run twice: with a seek to KRC_STORED, and with krc_rollback.
  */
+#include <krc-bindings.h>
 #include <poll.h>
 
 #include "tests/support/attached.h"

@@ -1,6 +1,7 @@
 /*
  * A program that polls hears of losses and of its own likely bugs, and a sound one hears nothing.
  */
+#include <krc-bindings.h>
 #include <pthread.h>
 
 #include "tests/unit/consumer/read/reading.h"

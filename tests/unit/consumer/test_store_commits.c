@@ -1,5 +1,6 @@
 /* Tests the order of commits to an offset store, their copy to the group, and their effect on the
  * application's connection. */
+#include <krc-bindings.h>
 #include <string.h>
 #include <uv.h>
 

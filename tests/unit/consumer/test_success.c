@@ -1,6 +1,7 @@
 /*
  * A call that succeeds leaves `error` untouched; and krc_position says only what it knows.
  */
+#include <krc-bindings.h>
 #include <krc-admin.h>
 #include <sqlite3.h>
 #include <stdio.h>
@@ -319,7 +320,7 @@ static void check_all_were_called(const char *path)
         count++;
     }
     fclose(header);
-    ck_assert_int_ge(count, 20);
+    ck_assert_int_ge(count, 10);
 }
 
 START_TEST(no_function_touches_the_error)
@@ -330,6 +331,7 @@ START_TEST(no_function_touches_the_error)
     call_admin();
     check_all_were_called("include/krc.h");
     check_all_were_called("include/krc-admin.h");
+    check_all_were_called("include/krc-bindings.h");
 }
 END_TEST
 

@@ -9,6 +9,7 @@
  *
  * FIRST_SEED and SEEDS choose the runs.  A failure prints its seed and its calls.
  */
+#include <krc-bindings.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <unistd.h>

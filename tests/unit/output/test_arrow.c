@@ -1,5 +1,5 @@
 /* Tests what krc_arrow does with a record that cannot be decoded. */
-#include <krc.h>
+#include <krc-bindings.h>
 
 #include "output/arrow/abi.h"
 #include "tests/support/run.h"

@@ -4,6 +4,7 @@
  *
  *     jobs VERB FIRST SECOND PROPERTY=VALUE...
  */
+#include <krc-bindings.h>
 #include <krc-admin.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -13,7 +13,7 @@ import pytest
 import krc
 from krc import _admin_native, _native
 
-HEADER = Path("include/krc.h").read_text()
+HEADER = Path("include/krc.h").read_text() + Path("include/krc-bindings.h").read_text()
 ADMIN = re.sub(r"/\*.*?\*/", "", Path("include/krc-admin.h").read_text(), flags=re.S)
 ENUMS = {"range": ("", krc.OffsetRange), "change_status": ("CHANGE_", krc.ChangeStatus),
          "verdict": ("VERDICT_", krc.Verdict),
@@ -44,7 +44,7 @@ def claims():
 
 
 def test_structs_and_constants():
-    program = "#include <krc-admin.h>\n"
+    program = "#include <krc-admin.h>\n#include <krc-bindings.h>\n"
     program += "".join(f'_Static_assert({c}, "{c}");\n' for c in claims())
     subprocess.run("cc -Iinclude -fsyntax-only -xc -".split(), input=program.encode(), check=True)
 

@@ -372,7 +372,7 @@ EXCUSED = dict.fromkeys(ONLY_LOOK.split(), "it changes neither a position nor an
 
 
 def test_each_call_is_in_a_model_or_excused():
-    header = Path("include/krc.h").read_text()
+    header = Path("include/krc.h").read_text() + Path("include/krc-bindings.h").read_text()
     calls = set(re.findall(r"KRC_API [^(;]*\b(krc_\w+)\(\s*(?:const )?krc(?:_batch)? \*", header))
     calls |= {name for name in dir(krc.Consumer) if not name.startswith("_")}
     models = "".join(path.read_text() for path in Path("tests/unit/consumer").glob("*_model.c"))

@@ -1,6 +1,7 @@
 /*
  * A replay that follows: it commits while records trickle in, and knows when it has caught up.
  */
+#include <krc-bindings.h>
 #include <sqlite3.h>
 #include <stdio.h>
 

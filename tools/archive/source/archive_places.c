@@ -2,6 +2,8 @@
  * Lists the partitions of archives for a consumer.  A program links this code by calling
  * krc_use_archives.
  */
+#include <krc-bindings.h>
+
 #include "archive/reading/unproven.h"
 #include "archive/reading/view.h"
 #include "archive/source/archive_source.h"

@@ -4,6 +4,8 @@
  * exists before a commit names it.
  */
 
+#include <krc-bindings.h>
+
 #include "archive/lock_note.h"
 #include "backup/repair/changes.h"
 #include "backup/points/run_record.h"

@@ -5,6 +5,7 @@
  */
 #include "backup/run/coverage.h"
 
+#include <krc-bindings.h>
 #include <stdio.h>
 
 #include "archive/identity.h"

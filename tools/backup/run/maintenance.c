@@ -8,6 +8,7 @@
 
 #include "backup/run/privacy.h"
 
+#include <krc-bindings.h>
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>

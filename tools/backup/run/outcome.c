@@ -5,6 +5,7 @@
  */
 #include "backup/run/outcome.h"
 
+#include <krc-bindings.h>
 #include <stdio.h>
 
 #include "base/clock.h"

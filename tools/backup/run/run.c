@@ -3,6 +3,7 @@
  * each lists the topics, takes a point, and saves the records up to it.  If the cluster has changed
  * under a round, another one follows, which has little left to read.
  */
+#include <krc-bindings.h>
 #include <stdio.h>
 #include <time.h>
 #include <unistd.h>

@@ -2,6 +2,8 @@
  * krc_arrow: collects records as rows (output/columns/), and hands them out as Arrow arrays.
  */
 
+#include <krc-bindings.h>
+
 #include "base/clock.h"
 #include "base/vec.h"
 #include "consumer/handle.h"

@@ -1,6 +1,8 @@
 /*
  * Offsets that the application names: krc_commit_exactly, krc_stage_offset and krc_set_commit_offset.
  */
+#include <krc-bindings.h>
+
 #include "tests/unit/consumer/bare.h"
 
 #define AT(partition, ...) {"t", partition, .offset = __VA_ARGS__}

@@ -1,4 +1,6 @@
 /* Which consumers send their group's offsets back, and when. */
+#include <krc-bindings.h>
+
 #include "tests/unit/consumer/read/reading.h"
 
 static int commits(void)

@@ -1,6 +1,7 @@
 /*
  * Properties: names, values, and the errors for invalid ones.
  */
+#include <krc-bindings.h>
 #include <check.h>
 #include <stdio.h>
 #include <string.h>

@@ -2,6 +2,7 @@
  * Settings of TLS and SASL: sasl.jaas.config, secrets in files and variables, contradictions; and
  * that no message has a secret.
  */
+#include <krc-bindings.h>
 #include <check.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,7 @@
 /*
  * When krc_read returns 0: timeouts, wakeups, KRC_CATCH_UP, and the end of log directories.
  */
+#include <krc-bindings.h>
 #include <pthread.h>
 
 #include "tests/support/makelog.h"
