@@ -1,116 +1,28 @@
 /* Converts a consumer's events, errors and accounts into findings. */
+#include <krc-bindings.h>
 #include <stdio.h>
 
 #include "base/findings/findings.h"
 #include "base/kind.h"
 
-/* The switch has no default, so the compiler asks for a decision about each new kind. */
-static enum krc_found found_of_note(const struct krc_event *event)
-{
-    switch (krc_event_kind(event)) {
-    case KRC_KIND_UNREACHABLE:
-    case KRC_KIND_AUTHENTICATION:
-    case KRC_KIND_TOPIC_DENIED:
-    case KRC_KIND_GROUP_DENIED:
-    case KRC_KIND_STALLED:
-    case KRC_KIND_BUFFER_FULL:
-    case KRC_KIND_COMMIT_HELD:
-        return KRC_FOUND_STALLED;
-    case KRC_KIND_STORE_UPGRADED:
-        return KRC_FOUND_STORE_UPGRADED;
-    case KRC_KIND_WINDOW_UNPROVEN:
-        return KRC_FOUND_WINDOW_UNPROVEN;
-    case KRC_KIND_GAP_UNPROVEN:
-        return KRC_FOUND_GAP_UNPROVEN;
-    case KRC_KIND_NULL_ROWS:
-        return KRC_FOUND_NULL_FIELDS;
-    case KRC_KIND_FIELDS_DROPPED:
-    case KRC_KIND_DELIMITER_IN_VALUE:
-    case KRC_KIND_NO_TIME:
-        return KRC_FOUND_VALUES_WRONG;
-    case KRC_KIND_COLUMNS_CHANGED:
-        return KRC_FOUND_COLUMNS_CHANGED;
-    case KRC_KIND_END_INCOMPLETE:
-        return KRC_FOUND_END_NOT_REACHED;
-    case KRC_KIND_IDLE: /* a topic is idle only because a transaction hangs */
-        return *event->topic != '\0' ? KRC_FOUND_STALLED : KRC_FOUND_NOTE;
-    case KRC_KIND_REMARK:
-    case KRC_KIND_PROPERTY_IGNORED: /* one file of properties may serve several programs */
-    case KRC_KIND_NO_TOPIC_ID:
-    case KRC_KIND_BEYOND_END:
-    case KRC_KIND_OPEN_TRANSACTION:
-        return KRC_FOUND_NOTE;
-    case KRC_KIND_MEMBER_REJECTED:
-    case KRC_KIND_POLL_LATE:
-    case KRC_KIND_SESSION_EXPIRED:
-    case KRC_KIND_COMMIT_FAILED:
-    case KRC_KIND_NOT_RENEWED:
-    case KRC_KIND_EVENTS_DROPPED:
-    case KRC_KIND_SMALL_FILES:
-    case KRC_KIND_NO_SCHEMAS:
-    case KRC_KIND_UNPROVEN:
-    case KRC_KIND_LEFT_OUT:
-    case KRC_KIND_FILE_MISSING:
-    case KRC_KIND_MANIFEST_OUTDATED:
-    case KRC_KIND_FINDING:
-    case KRC_KIND_OTHER_START:
-    case KRC_KIND_PASSED_OVER:
-    case KRC_KIND_NOT_ATOMIC:
-    case KRC_KIND_OTHER_CLUSTER:
-    case KRC_KIND_UNUSABLE_SCHEMA:
-    case KRC_KIND_SCHEMA_WARNING:
-    case KRC_KIND_LIKELY_BUG:
-    case KRC_KIND_NOT_AS_ASKED:
-        break;
-    }
-    return KRC_FOUND_WARNING;
-}
+#define CASE_OF_KIND(name) case KRC_KIND_##name:
+#define CASE_OF_EVENT(name) case KRC_EVENT_##name:
+#define NO_CASE(name)
+#define RETURN_ROW(symbol, name, severity, cases, cause, cure) cases return KRC_FOUND_##symbol;
 
-/* Returns KRC_FOUND_KINDS if the finding depends on the type of the event instead. */
-static enum krc_found found_in_archive(enum krc_kind kind)
-{
-    switch (kind) {
-    case KRC_KIND_UNPROVEN:
-        return KRC_FOUND_ARCHIVE_UNPROVEN;
-    case KRC_KIND_LEFT_OUT:
-        return KRC_FOUND_LEFT_OUT;
-    case KRC_KIND_FILE_MISSING:
-        return KRC_FOUND_FILE_MISSING;
-    case KRC_KIND_MANIFEST_OUTDATED:
-        return KRC_FOUND_MANIFEST_OUTDATED;
-    default:
-        return KRC_FOUND_KINDS;
-    }
-}
-
+/* The switches have no default, so the compiler asks for a row for each new kind and type. */
 enum krc_found krc_found_of_event(const struct krc_event *event)
 {
-    enum krc_found kind = found_in_archive(krc_event_kind(event));
-    if (kind != KRC_FOUND_KINDS)
-        return kind;
-    switch (event->type) {
-    case KRC_EVENT_NOTE:
-        return found_of_note(event);
-    case KRC_EVENT_LOST:
-        return KRC_FOUND_OFFSETS_LOST;
-    case KRC_EVENT_RESET:
-        return KRC_FOUND_OFFSET_RESET;
-    case KRC_EVENT_SKIPPED:
-        return KRC_FOUND_OFFSETS_SKIPPED;
-    case KRC_EVENT_TRUNCATED:
-    case KRC_EVENT_RECREATED:
-        return KRC_FOUND_HISTORY_CHANGED;
-    case KRC_EVENT_MISJUDGED:
-        return KRC_FOUND_TRANSACTION_MISJUDGED;
-    case KRC_EVENT_INCOMPLETE:
-        return KRC_FOUND_LOG_UNPROVEN;
-    case KRC_EVENT_CAUGHT_UP:
-    case KRC_EVENT_ASSIGNED:
-    case KRC_EVENT_REVOKED:
-    case KRC_EVENT_FENCED:
-        break;
+    if (event->kind == KRC_KIND_IDLE && event->topic[0] == '\0')
+        return KRC_FOUND_NOTE; /* only a single topic is idle because a transaction hangs */
+    if (event->kind == KRC_KIND_OTHER)
+        switch (event->type) {
+            KRC_FINDING_TABLE(RETURN_ROW, NO_CASE, CASE_OF_EVENT)
+        }
+    switch (event->kind) {
+        KRC_FINDING_TABLE(RETURN_ROW, CASE_OF_KIND, NO_CASE)
     }
-    return KRC_FOUND_NOTE;
+    return KRC_FOUND_WARNING;
 }
 
 struct krc_spot krc_spot_of_event(const struct krc_event *event)

@@ -4,6 +4,7 @@
  */
 #include "base/findings/findings.h"
 
+#include <krc-bindings.h>
 #include <limits.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -15,8 +16,9 @@
 
 enum { MESSAGE_SIZE = PATH_MAX + 512 };
 
-#define KIND_ROW(symbol, name, severity, cause, cure) {name, KRC_FINDING_##severity, cause, cure},
-static const struct krc_finding_kind finding_kinds[] = {KRC_FINDING_TABLE(KIND_ROW)};
+#define KIND_ROW(symbol, name, severity, signs, cause, cure) \
+    {name, KRC_FINDING_##severity, cause, cure},
+static const struct krc_finding_kind finding_kinds[] = {KRC_FINDING_TABLE(KIND_ROW, , )};
 
 const struct krc_finding_kind *krc_finding_kind_at(size_t i)
 {

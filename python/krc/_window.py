@@ -66,4 +66,4 @@ def range_shortfalls(findings: Findings, since: int) -> Iterator[Event]:
     """What window_starts() has found missing, for a consumer that does not read the range."""
     for found in [one for one in findings if one.name == SHORT_RANGE][since:]:
         yield Event(EventType.NOTE, found.topic or "", found.partition, None, None,
-                    Account(*[0] * 8), found.message, Kind.WINDOW_UNPROVEN, logging.WARNING)
+                    Account(*[0] * 8), found.message, Kind.WINDOW_UNPROVEN, logging.ERROR)
