@@ -2,10 +2,12 @@
  * Implements krc_poll.  It opens partitions once their metadata is known, and chooses the partition
  * to read next.
  */
+#include <krc-bindings.h>
 #include <poll.h>
 #include <stdio.h>
 
 #include "base/inline.h"
+#include "consumer/await.h"
 #include "consumer/merge.h"
 #include "consumer/private.h"
 
@@ -316,8 +318,16 @@ KRC_INLINE int krc_poll_follow(krc *handle, krc_error *error)
     return handle->assigner != NULL ? handle->assigner->follow(handle, error) : KRC_OK;
 }
 
+/* Log directories have no event loop to wait in.  They wait only while partitions are paused. */
 int krc_poll_wait(krc *handle, int64_t until_ms, bool has_waited, krc_error *error)
 {
+    enum { PAUSE_MS = 20 };
+    if (handle->client == NULL) {
+        poll(NULL, 0, (int)krc_greatest(0, krc_least(until_ms - krc_loop_now_ms(), PAUSE_MS)));
+        return KRC_OK;
+    }
+    if (handle->reader.catching_up.is_running)
+        until_ms = handle->reader.catching_up.deadline_ms;
     if (has_waited && !krc_is_judging_end(handle))
         KRC_TRY(krc_client_check_interrupt(handle->client, "no record has arrived", error));
     until_ms = krc_commit_has_result(handle) ? 0 : krc_client_look_ms(handle->client, until_ms);
@@ -325,44 +335,36 @@ int krc_poll_wait(krc *handle, int64_t until_ms, bool has_waited, krc_error *err
     return KRC_OK;
 }
 
-/*
- * Polls until there is a batch or the timeout expires.  Even with the shortest timeout, the event
- * loop runs once before it gives up.  If `out` is NULL, no batch is delivered.
- */
-static int poll_until(krc *handle, int timeout_ms, krc_batch **out, krc_error *error)
+/* If `out` is NULL, no batch is delivered. */
+static KRC_INLINE int look_for_batch(krc *handle, krc_batch **out, krc_error *error)
 {
-    /* The clock is read only later, because a batch that is ready needs no deadline. */
-    int64_t deadline_ms = timeout_ms < 0 ? INT64_MAX : 0;
-    KRC_TRY(krc_poll_begin(handle, timeout_ms, error));
-    if (out == NULL && handle->last_call == KRC_GAVE_DESCRIPTOR)
-        krc_loop_run(handle->client->loop, 0); /* otherwise the descriptor stays readable */
-    handle->last_call = out != NULL ? KRC_POLLED_FOR_RECORDS : KRC_POLLED_FOR_EVENTS;
-    for (bool has_run = false;; has_run = true) {
+    for (;;) {
         KRC_TRY(krc_poll_follow(handle, error));
         if (handle->has_group_events || handle->close_asked || out == NULL)
             return 0;
         int rc = krc_next_batch(handle, out, error);
-        if (rc == 1 && krc_batch_is_stale(*out)) {
-            krc_release(*out);
-            *out = NULL;
-            continue;
-        }
-        if (rc != 0) {
+        if (rc == 0)
+            break;
+        if (rc < 0 || !krc_batch_is_stale(*out)) {
             atomic_store_explicit(&handle->is_delivering, true, memory_order_relaxed);
             return rc;
         }
-        stop_delivering(handle);
-        if (atomic_exchange(&handle->woken, false) || handle->client == NULL)
-            return 0;
-        if (deadline_ms == 0 && timeout_ms > 0)
-            deadline_ms = krc_loop_now_ms() + timeout_ms;
-        if (timeout_ms > 0)
-            deadline_ms = krc_greatest(deadline_ms, krc_ending_grace_ms(&handle->ending));
-        int64_t until_ms = has_nothing_to_wait_for(handle) ? 0 : deadline_ms;
-        if (has_run && krc_loop_now_ms() >= until_ms)
-            return 0;
-        KRC_TRY(krc_poll_wait(handle, until_ms, has_run, error));
+        krc_release(*out);
+        *out = NULL;
     }
+    stop_delivering(handle);
+    return handle->client == NULL || has_nothing_to_wait_for(handle) ? KRC_NOTHING_MORE
+                                                                     : KRC_NOTHING_YET;
+}
+
+static int await_batch(krc *handle, int timeout_ms, krc_batch **out, krc_error *error)
+{
+    KRC_TRY(krc_poll_begin(handle, timeout_ms, error));
+    if (out == NULL && handle->last_call == KRC_GAVE_DESCRIPTOR)
+        krc_loop_run(handle->client->loop, 0); /* otherwise the descriptor stays readable */
+    handle->last_call = out != NULL ? KRC_POLLED_FOR_RECORDS : KRC_POLLED_FOR_EVENTS;
+    int rc = krc_await(handle, timeout_ms, look_for_batch, out, error);
+    return rc == KRC_WOKEN ? 0 : rc;
 }
 
 KRC_COLD int krc_refuse_closed(krc_error *error)
@@ -393,7 +395,7 @@ static int poll_once(krc *handle, int timeout_ms, krc_batch **out)
                         "the two");
     if (!handle->has_polled && out != NULL)
         begin_polling(handle);
-    int rc = poll_until(handle, timeout_ms, out, &error);
+    int rc = await_batch(handle, timeout_ms, out, &error);
     if (handle->close_asked) { /* a callback has called krc_close */
         if (out != NULL) {
             krc_release(*out);

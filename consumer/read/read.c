@@ -1,6 +1,5 @@
 /* Implements krc_read, which returns one record per call, and polls and commits in between. */
-#include <poll.h>
-
+#include "consumer/await.h"
 #include "consumer/read/private.h"
 
 /* ---- The first call ------------------------------------------------------------------------- */
@@ -146,16 +145,6 @@ static int find_batch(krc *handle, krc_batch **next, krc_error *error)
     return KRC_OK;
 }
 
-/* Log directories have no event loop to wait in.  They wait only while partitions are paused. */
-static int wait_for_records(krc *handle, int64_t deadline_ms, bool has_waited, krc_error *error)
-{
-    enum { PAUSE_MS = 20 };
-    if (handle->client != NULL)
-        return krc_poll_wait(handle, deadline_ms, has_waited, error);
-    poll(NULL, 0, (int)krc_greatest(0, krc_least(deadline_ms - krc_loop_now_ms(), PAUSE_MS)));
-    return KRC_OK;
-}
-
 /* A call with another timeout ends catching up, so that the next one asks for newer ends. */
 KRC_COLD static int begin_or_end_catching_up(krc *handle, krc_error *error)
 {
@@ -184,10 +173,12 @@ KRC_COLD static int finish_catching_up(krc *handle, krc_error *error)
 }
 
 /* Makes the last commit, and leaves the group.  That commit may find another loss. */
-KRC_COLD static int end_reading(krc *handle, int timeout_ms, krc_error *error)
+KRC_COLD static int end_reading(krc *handle, krc_error *error)
 {
     bool is_stopped = krc_is_stopped(handle);
-    bool is_early = timeout_ms == KRC_CATCH_UP && is_stopped && !handle->reader.has_ended;
+    bool is_early =
+        handle->reader.catching_up.is_running && is_stopped && !handle->reader.has_ended;
+    atomic_store(&handle->woken, false);
     handle->reader.has_ended = true;
     if (krc_commits_by_itself(handle) && handle->joining != KRC_LEFT)
         KRC_TRY(krc_is_in_group(handle) ? handle->assigner->leave(handle, error)
@@ -200,49 +191,45 @@ KRC_COLD static int end_reading(krc *handle, int timeout_ms, krc_error *error)
     return is_early ? interrupt_catching_up(handle, error) : 0;
 }
 
+static KRC_INLINE int look_for_record(krc *handle, krc_batch **next, krc_error *error)
+{
+    bool catches_up = handle->reader.catching_up.is_running;
+    int rc;
+    do {
+        rc = krc_is_stopped(handle) ? krc_check_saved(&handle->reader, error)
+                                    : find_batch(handle, next, error);
+        if (handle->close_asked)
+            return krc_refuse_closed(error);
+    } while (rc < 0 && catches_up && krc_is_refused_again(handle, error));
+    if (rc < 0 && has_loss(handle))
+        krc_queue_failure(handle, error);
+    if (has_loss(handle))
+        return krc_take_loss(handle, error);
+    KRC_TRY(rc);
+    if (krc_is_stopped(handle) || (*next == NULL && krc_has_read_all(handle)))
+        return end_reading(handle, error);
+    handle->reader.has_ended = false;
+    if (catches_up && atomic_load(&handle->woken))
+        return KRC_NOTHING_YET; /* a wakeup comes before the records that are ready */
+    if (catches_up && krc_has_caught_up(handle, *next))
+        return finish_catching_up(handle, error);
+    return *next != NULL ? 1 : KRC_NOTHING_YET;
+}
+
 /* Returns 1 with the batch that contains the next record, or else the result of krc_read. */
 static int await_record(krc *handle, int timeout_ms, krc_batch **next, krc_error *error)
 {
-    /* The clock is read only later, because a record that is ready needs no deadline. */
-    int64_t deadline_ms = timeout_ms < 0 ? INT64_MAX : 0;
     bool catches_up = timeout_ms == KRC_CATCH_UP;
+    int rc;
     if (catches_up != handle->reader.catching_up.is_running)
         KRC_TRY(begin_or_end_catching_up(handle, error));
     KRC_TRY(krc_poll_begin(handle, timeout_ms, error));
-    for (bool has_waited = false;; has_waited = true) {
-        int rc = krc_is_stopped(handle) ? krc_check_saved(&handle->reader, error)
-                                        : find_batch(handle, next, error);
-        if (handle->close_asked)
-            return krc_refuse_closed(error);
-        if (rc < 0 && catches_up && krc_is_refused_again(handle, error))
-            continue;
-        if (rc < 0 && has_loss(handle))
-            krc_queue_failure(handle, error);
-        if (has_loss(handle))
-            return krc_take_loss(handle, error);
-        KRC_TRY(rc);
-        /* Look at `woken` first: krc_stop sets both flags, and must not pass for a wakeup. */
-        bool is_woken = (*next == NULL || catches_up) && atomic_exchange(&handle->woken, false);
-        if (atomic_load(&handle->is_stopped) || (*next == NULL && krc_has_read_all(handle)))
-            return end_reading(handle, timeout_ms, error);
-        handle->reader.has_ended = false;
-        if (is_woken)
-            return catches_up ? interrupt_catching_up(handle, error) : 0;
-        if (catches_up && krc_has_caught_up(handle, *next))
-            return finish_catching_up(handle, error);
-        if (*next != NULL)
-            return 1;
-        if (deadline_ms == 0 && timeout_ms > 0)
-            deadline_ms = krc_loop_now_ms() + timeout_ms;
-        if (timeout_ms > 0)
-            deadline_ms = krc_greatest(deadline_ms, krc_ending_grace_ms(&handle->ending));
-        if (has_waited && krc_loop_now_ms() >= deadline_ms)
-            return 0;
-        int64_t until_ms = catches_up && handle->client != NULL
-                               ? handle->reader.catching_up.deadline_ms
-                               : deadline_ms;
-        KRC_TRY(wait_for_records(handle, until_ms, has_waited, error));
-    }
+    do /* krc_stop also wakes the consumer, but must end its reading */
+        rc = krc_await(handle, timeout_ms, look_for_record, next, error);
+    while (rc == KRC_WOKEN && atomic_load(&handle->is_stopped));
+    if (rc != KRC_WOKEN)
+        return rc;
+    return catches_up ? interrupt_catching_up(handle, error) : 0;
 }
 
 /* ---- Returning records ---------------------------------------------------------------------- */
