@@ -102,7 +102,7 @@ def part_in_c(broker: Broker, postgres: Postgres) -> str:
             "librdkafka, JSON unchecked, 500 records": on_librdkafka(500, "?"),
         }
         lines += compare(broker, sqlite, sqlite.data, programs)
-    return f"""[The guide's program in C](../docs/consume/saver.md) inserts a backlog of {TOTAL:,}
+    return f"""[The guide's program in C](../docs/consume/service-c.md) inserts a backlog of {TOTAL:,}
 JSON records of about 100 bytes, each in a batch of its own, from {PARTITIONS} partitions. All
 programs use prepared statements. Unless a row says otherwise, a transaction has 5,000 records, and
 the program or its database checks the JSON. Each ratio compares the saver that does the same work.

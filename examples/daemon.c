@@ -5,7 +5,7 @@
  *
  *     daemon DATABASE PROPERTIES-FILE TOPIC
  *
- * SIGHUP reads the properties again.  SIGTERM and SIGINT stop it.  docs/consume/daemon.md explains it.
+ * SIGHUP reads the properties again.  SIGTERM and SIGINT stop it.  docs/consume/service-c.md explains it.
  */
 #include <err.h>
 #include <errno.h>

@@ -2,7 +2,7 @@
  * Counts each record exactly once in the table `totals`, with the loop of saver/saver.h.
  *
  * Only count_batch is needed for that.  It reads no record, so it takes whole batches; a program that
- * saves records is simpler with `save`, as in docs/consume/saver.md.
+ * saves records is simpler with `save`, as in docs/consume/service-c.md.
  *
  * The rest keeps a copy of each position in `totals`, and adopts a position that another program has
  * written there.  A new service needs none of that.

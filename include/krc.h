@@ -1222,12 +1222,12 @@ KRC_API int krc_locate(krc *krc, const char *topic, int32_t partition, int64_t *
                        krc_error *error) KRC_MUST_USE;
 
 /* A partition's position as a value.  Store it in any database, in the same transaction as the
- * records before it.  docs/consume/database.md shows how the members of a group do this. */
+ * records before it.  docs/consume/service.md shows how the members of a group do this. */
 struct krc_checkpoint {
     int64_t next_offset;
     /* Printable ASCII with the ids of the cluster and the topic, the leader epochs, and the offset
      * that they belong to.  Store it unchanged; every later version of krc reads it.  A program may
-     * read only the three fields that docs/reference/checkpoints.md describes. */
+     * read only the three fields that docs/reference/services.md describes. */
     char text[1024];
 };
 

@@ -191,8 +191,7 @@ $(patsubst %,$(REFERENCE)/%.md,findings gaps properties metrics): $(REFERENCE)/%
 	@mkdir -p $(@D) && cp $< $@
 
 # Each machine's page becomes a section.
-$(BUILD)/docs/internals/states.md: $(GENERATOR)/offsets.md $(GENERATOR)/groups.md $(GENERATOR)/commits.md \
-                                   $(GENERATOR)/health.md
+$(BUILD)/docs/internals/states.md: $(GENERATOR)/offsets.md $(GENERATOR)/groups.md
 	@mkdir -p $(@D) && awk 'BEGIN { print "# State tables" } FNR == 1 { print "" } { sub(/^#/, "##"); print }' $^ > $@
 
 $(BUILD)/examples/saver/saver.c: packaging/amalgamate-saver $(wildcard examples/saver_src/*)

@@ -1,15 +1,24 @@
 /*
  * Writes a page of the manual for each command, from the tables that --help prints.
  *
- *     commands DIR        writes DIR/README.md, DIR/read.md, DIR/offsets-reset.md, ...
+ *     commands DIR        writes DIR/README.md, DIR/shared.md, DIR/read.md, DIR/offsets-reset.md, ...
+ *
+ * --help shows everything about one command, but the manual says each thing once.  A flag that several
+ * commands describe in the same words is in shared.md, and a repeated note links to its first page.
  */
+#include <ctype.h>
 #include <err.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "cmd/cmd.h"
 
-enum { NAME_MAX_LEN = 60 };
+enum { NAME_MAX_LEN = 60, USES_MAX = 2000 };
+
+/* Each flag of each command. */
+static const struct cmd_flag *uses[USES_MAX];
+static size_t use_count;
 
 /* Prints a word that has a flag or a placeholder in it as code.  Punctuation stays outside. */
 static void put_word(const char *word, int len)
@@ -51,7 +60,7 @@ static void put_paragraphs(const char *text)
 
 static const char *name_of_page(const struct cmd_command *command, char name[NAME_MAX_LEN])
 {
-    snprintf(name, NAME_MAX_LEN, "%s.md", command != NULL ? command->name : "README");
+    snprintf(name, NAME_MAX_LEN, "%s.md", command->name);
     for (char *blank; (blank = strchr(name, ' ')) != NULL;)
         *blank = '-';
     return name;
@@ -77,15 +86,132 @@ static void put_flag(const struct cmd_flag *flag)
     put_line(flag->help);
 }
 
+static bool same_text(const char *a, const char *b)
+{
+    return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
+}
+
+static bool same_name(const struct cmd_flag *a, const struct cmd_flag *b)
+{
+    return same_text(a->name, b->name) && (a->name != NULL || a->letter == b->letter);
+}
+
+static bool same_flag(const struct cmd_flag *a, const struct cmd_flag *b)
+{
+    return same_name(a, b) && a->letter == b->letter && same_text(a->value, b->value) &&
+           same_text(a->help, b->help);
+}
+
+static void collect_uses(const struct cmd_command *command)
+{
+    for (const struct cmd_section *s = command->sections; s != NULL && s->flags != NULL; s++)
+        for (const struct cmd_flag *flag = s->flags; flag->set != NULL; flag++) {
+            if (use_count == USES_MAX)
+                errx(1, "there are too many flags: raise USES_MAX");
+            if (cmd_flag_is_used(flag, command->name))
+                uses[use_count++] = flag;
+        }
+}
+
+static size_t count_uses(const struct cmd_flag *flag)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < use_count; i++)
+        count += same_flag(uses[i], flag);
+    return count;
+}
+
+/* A name has one entry in shared.md, so only its most frequent description is shared. */
+static bool is_shared(const struct cmd_flag *flag)
+{
+    size_t count = count_uses(flag);
+    for (size_t i = 0; i < use_count; i++)
+        if (same_name(uses[i], flag) && !same_flag(uses[i], flag) && count_uses(uses[i]) >= count)
+            return false;
+    return count > 1;
+}
+
+/* Flags without a long name come first. */
+static int compare_names(const void *left, const void *right)
+{
+    const struct cmd_flag *a = *(const struct cmd_flag *const *)left;
+    const struct cmd_flag *b = *(const struct cmd_flag *const *)right;
+    int order = strcmp(a->name != NULL ? a->name : "", b->name != NULL ? b->name : "");
+    return order != 0 ? order : a->letter - b->letter;
+}
+
+static void put_shared_flags(void)
+{
+    puts("# Shared flags\n\nSeveral commands take these flags. The page of [each "
+         "command](README.md) "
+         "names those that it takes.\n");
+    qsort(uses, use_count, sizeof(const struct cmd_flag *), compare_names);
+    const struct cmd_flag *last = NULL;
+    for (size_t i = 0; i < use_count; i++)
+        if (is_shared(uses[i]) && (last == NULL || !same_flag(last, uses[i])))
+            put_flag(last = uses[i]);
+}
+
+static void put_name(const struct cmd_flag *flag)
+{
+    if (flag->letter != 0)
+        printf("`-%c`%s", flag->letter, flag->name != NULL ? "/" : "");
+    if (flag->name != NULL)
+        printf("`--%s`", flag->name);
+}
+
+/* Prints the sections before `end`, which have one heading, and names their shared flags last. */
+static void put_section(const char *command, const struct cmd_section *first,
+                        const struct cmd_section *end)
+{
+    printf("\n## %s\n\n", first->title != NULL ? first->title : "Flags");
+    for (const struct cmd_section *s = first; s != end; s++)
+        for (const struct cmd_flag *flag = s->flags; flag->set != NULL; flag++)
+            if (cmd_flag_is_used(flag, command) && !is_shared(flag))
+                put_flag(flag);
+    size_t named = 0;
+    for (const struct cmd_section *s = first; s != end; s++)
+        for (const struct cmd_flag *flag = s->flags; flag->set != NULL; flag++)
+            if (cmd_flag_is_used(flag, command) && is_shared(flag)) {
+                fputs(named++ == 0 ? "- [Shared](shared.md): " : ", ", stdout);
+                put_name(flag);
+            }
+    if (named > 0)
+        putchar('\n');
+}
+
 static void put_flags(const struct cmd_command *command)
 {
-    for (const struct cmd_section *s = command->sections; s != NULL && s->flags != NULL; s++) {
-        if (s->title != NULL)
-            printf("\n## %s\n\n", s->title);
-        for (const struct cmd_flag *flag = s->flags; flag->set != NULL; flag++)
-            if (cmd_flag_is_used(flag, command->name))
-                put_flag(flag);
+    for (const struct cmd_section *s = command->sections, *end; s != NULL && s->flags != NULL;
+         s = end) {
+        for (end = s + 1; end->flags != NULL && end->title == NULL;)
+            end++;
+        put_section(command->name, s, end);
     }
+}
+
+static const struct cmd_command *first_with(const struct cmd_note *note)
+{
+    for (const struct cmd_command *const *command = cmd_commands;; command++)
+        for (const struct cmd_note *it = (*command)->notes; it != NULL && it->title != NULL; it++)
+            if (same_text(it->title, note->title) && same_text(it->text, note->text))
+                return *command;
+}
+
+static void put_note(const struct cmd_command *command, const struct cmd_note *note)
+{
+    const struct cmd_command *first = first_with(note);
+    char name[NAME_MAX_LEN];
+    printf("\n## %s\n\n", note->title);
+    if (first == command) {
+        put_paragraphs(note->text);
+        return;
+    }
+    printf("See [`krc %s`](%s#", first->name, name_of_page(first, name));
+    for (const char *c = note->title; *c != '\0'; c++)
+        if (*c == ' ' || isalnum((unsigned char)*c))
+            putchar(*c == ' ' ? '-' : tolower((unsigned char)*c));
+    puts(").");
 }
 
 static void put_command(const struct cmd_command *command)
@@ -108,30 +234,33 @@ static void put_command(const struct cmd_command *command)
         put_paragraphs(command->examples);
     }
     put_flags(command);
-    for (const struct cmd_note *note = command->notes; note != NULL && note->title != NULL;
-         note++) {
-        printf("\n## %s\n\n", note->title);
-        put_paragraphs(note->text);
-    }
+    for (const struct cmd_note *note = command->notes; note != NULL && note->title != NULL; note++)
+        put_note(command, note);
 }
 
-/* NULL stands for the list of all commands. */
-static void write_page(const char *folder, const struct cmd_command *command)
+static void put_index(void)
 {
-    char name[NAME_MAX_LEN], path[4096];
-    snprintf(path, sizeof path, "%s/%s", folder, name_of_page(command, name));
+    puts("# Commands and flags\n\n[The command](../command.md) describes what they have in common, "
+         "and "
+         "[one page](shared.md) lists the flags that several of them take.\n");
+    for (size_t i = 0; cmd_commands[i] != NULL; i++)
+        put_link(cmd_commands[i]);
+}
+
+static void end_page(void)
+{
+    if (fflush(stdout) != 0 || ferror(stdout))
+        err(1, "cannot write a page");
+}
+
+/* Sends standard output to a new page. */
+static void begin_page(const char *folder, const char *name)
+{
+    char path[4096];
+    snprintf(path, sizeof path, "%s/%s", folder, name);
     if (freopen(path, "w", stdout) == NULL)
         err(1, "%s", path);
     puts("<!-- Generated by `make docs` from the tables of flags in cmd/. -->\n");
-    if (command != NULL) {
-        put_command(command);
-    } else {
-        puts("# Commands and flags\n\n[The command](../command.md) describes what they share.\n");
-        for (size_t i = 0; cmd_commands[i] != NULL; i++)
-            put_link(cmd_commands[i]);
-    }
-    if (fflush(stdout) != 0 || ferror(stdout))
-        err(1, "%s", path);
 }
 
 int main(int argc, char **argv)
@@ -139,8 +268,20 @@ int main(int argc, char **argv)
     if (argc != 2)
         errx(2, "usage: commands DIR");
     cmd_know_commands(cmd_commands);
-    write_page(argv[1], NULL);
     for (size_t i = 0; cmd_commands[i] != NULL; i++)
-        write_page(argv[1], cmd_commands[i]);
+        collect_uses(cmd_commands[i]);
+
+    begin_page(argv[1], "README.md");
+    put_index();
+    end_page();
+    begin_page(argv[1], "shared.md");
+    put_shared_flags();
+    end_page();
+    for (size_t i = 0; cmd_commands[i] != NULL; i++) {
+        char name[NAME_MAX_LEN];
+        begin_page(argv[1], name_of_page(cmd_commands[i], name));
+        put_command(cmd_commands[i]);
+        end_page();
+    }
     return 0;
 }

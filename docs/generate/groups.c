@@ -55,38 +55,11 @@ static void events(void)
 #undef EVENT
 }
 
-static bool owns(const char *state)
-{
-    for (int i = 0; i < KRC_MEMBER_STATE_COUNT; i++)
-        if (strcmp(krc_member_state_name((enum krc_member_state)i), state) == 0)
-            return krc_membership_owns((enum krc_member_state)i);
-    return false;
-}
-
-static bool is_common(const struct transition *t)
-{
-    static const char *const events[] = {"FENCED", "DENIED", "LATE", "LEAVE"};
-    for (size_t i = 0; owns(t->from) && i < sizeof events / sizeof *events; i++)
-        if (strcmp(t->event, events[i]) == 0)
-            return true;
-    return false;
-}
-
-static void diagram(void)
-{
-    puts("\n## Diagram\n\nWithout FENCED (to DROPPING), DENIED (to REFUSED), LATE (to AWAY) and "
-         "LEAVE (to OUT), "
-         "which are possible in\nall states with \"yes\".\n\n```mermaid\n"
-         "stateDiagram-v2\n    [*] --> OUT");
-    print_arrows(table, TRANSITIONS, is_common);
-}
-
 int main(void)
 {
     introduction();
     states();
     events();
     print_table(table, TRANSITIONS);
-    diagram();
     return 0;
 }

@@ -724,7 +724,7 @@ int saver_run(const struct saver_options *options)
 /* ==== placing.c ==== */
 
 /*
- * Decides where a partition continues: docs/internals/services.md, without takeovers.
+ * Decides where a partition continues: docs/reference/services.md, without takeovers.
  */
 
 struct topic {
@@ -736,7 +736,7 @@ struct topic {
 };
 
 /* Returns the length of an id in a checkpoint's text, or 0 if it is unknown.
- * docs/reference/checkpoints.md names the fields that a program may read. */
+ * docs/reference/services.md names the fields that a program may read. */
 static size_t find_id(const struct krc_checkpoint *at, const char *label, const char **id)
 {
     *id = strstr(at->text, label);

@@ -4,7 +4,7 @@
  *
  * Copy this file and saver.c into your program.  They use libpq, or SQLite with -DSAVER_SQLITE.  The
  * saver shares its tables with Python's krc.sql, so members in both languages can share a group.
- * docs/consume/saver.md is the guide.
+ * docs/consume/service-c.md is the guide.
  *
  * In a C++ program, compile saver.c as C, and let no exception leave a function that the saver calls.
  */

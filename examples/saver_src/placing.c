@@ -1,5 +1,5 @@
 /*
- * Decides where a partition continues: docs/internals/services.md, without takeovers.
+ * Decides where a partition continues: docs/reference/services.md, without takeovers.
  */
 #include "private.h"
 
@@ -12,7 +12,7 @@ struct topic {
 };
 
 /* Returns the length of an id in a checkpoint's text, or 0 if it is unknown.
- * docs/reference/checkpoints.md names the fields that a program may read. */
+ * docs/reference/services.md names the fields that a program may read. */
 static size_t find_id(const struct krc_checkpoint *at, const char *label, const char **id)
 {
     *id = strstr(at->text, label);

@@ -12,10 +12,10 @@ from common import KRC, Running, check, krc, run, same
 BUILD = os.path.dirname(os.path.abspath(KRC))
 PAGES = (
     "docs/consume/kcat.md",
-    "docs/consume/daemon.md",
+    "docs/consume/service-c.md#run-a-consumer-inside-a-daemon",
     "docs/migrate/cutover.md",
     "docs/consume/c.md",
-    "docs/consume/service.md",
+    "docs/consume/service.md#process-records-in-worker-threads",
 )
 
 

@@ -25,8 +25,8 @@ $(SAVERS): tests/sql/member.c $(wildcard examples/saver/*) $(BUILD)/$(SHARED) | 
 
 # The program of the saver's guide, for each database.
 GUIDES_SAVER := $(BUILD)/tests/sql/service
-$(GUIDES_SAVER)-%: docs/consume/saver.md $(wildcard examples/saver/*) $(BUILD)/$(SHARED)
-	@mkdir -p $(@D) && sed -n '/^```c$$/,/^```$$/p' $< | sed '/^```/d' >$@.c
+$(GUIDES_SAVER)-%: docs/consume/service-c.md $(wildcard examples/saver/*) $(BUILD)/$(SHARED)
+	@mkdir -p $(@D) && sed -n '/^\*\*`service.c`/,/^```$$/p' $< | sed '1,/^```c$$/d; /^```/d' >$@.c
 	$(Q)$(CC) -O2 -Iinclude -Iexamples/saver $(LIBPQ_CFLAGS) $(ALL_LDFLAGS) -DSAVER_$* $@.c examples/saver/saver.c -o $@ \
 	    -L$(BUILD) -lkrc $(if $(filter SQLITE,$*),-lsqlite3,-lpq) -Wl,-rpath,$(abspath $(BUILD))
 # For the benchmark: the same program saves each value as it is.

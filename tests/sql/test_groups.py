@@ -186,7 +186,8 @@ def test_the_page(broker, databases, tmp_path):
         variables = {"KAFKA": broker.bootstrap, "NEW": new.bootstrap}
         variables["DATABASE"] = databases["postgresql"].url
         variables["PATH"] = f"{os.path.dirname(sys.executable)}:{os.environ['PATH']}"
-        command = sys.executable, "tests/tooling/docs.py", KRC, "docs/consume/database.md"
+        section = "docs/consume/service.md#save-each-record-once-in-your-database"
+        command = sys.executable, "tests/tooling/docs.py", KRC, section
         subprocess.run(command, env=os.environ | variables, check=True)
 
 

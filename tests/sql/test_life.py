@@ -22,7 +22,7 @@ from stacks import url_of
 
 from krc import sql
 
-PAGE = "docs/consume/saver.md"
+PAGE = "docs/consume/service-c.md#save-each-record-once-in-a-group"
 IN_C = BUILD / "tests/sql/service-POSTGRES"
 PARTITIONS = 4
 

@@ -4,6 +4,8 @@
     docs.py KRC PAGE...            a line "$ COMMAND" has to print the lines after it
     docs.py --write KRC PAGE...    writes what it prints into the page instead
 
+When it checks, PAGE#ANCHOR stands for one section of a page, whose heading has two #.
+
 "..." stands for any text, in a line of its own for any lines.  The shell begins in an empty folder; the
 project is in ~/krc, as the pages say, and KRC is the command krc.
 
@@ -82,9 +84,17 @@ def results(text, krc, *environment, checks_status=False):
         yield command, None if fits else "\n".join(["expected:", *expected, "got:", *output])
 
 
+def text_of(page):
+    path, _, anchor = page.partition("#")
+    with open(path) as file:
+        text = file.read()
+    sections = {re.sub(r"[^\w -]", "", it.split("\n")[0].lower()).replace(" ", "-"): it
+                for it in text.split("\n## ")}
+    return sections[anchor] if anchor else text
+
+
 def check(page, krc):
-    with open(page) as file:
-        found = [*results(file.read(), krc)]
+    found = [*results(text_of(page), krc)]
     failures = [f"{page}: $ {command}\n{report}" for command, report in found if report]
     for failure in failures:
         print(failure)

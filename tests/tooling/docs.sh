@@ -8,15 +8,14 @@ PREFIX=$dir/usr
 make --no-print-directory install PREFIX="$PREFIX" >/dev/null 2>&1
 export PKG_CONFIG_PATH="$PREFIX/lib/pkgconfig" LD_LIBRARY_PATH="$PREFIX/lib"
 
-for page in README.md docs/*/*.md; do
+# The other sections of the guides to services need a cluster or a database server.
+for page in README.md docs/*/*.md docs/consume/service-c.md#keep-offsets-in-your-sqlite-database; do
     [ "$page" != docs/archive/lakehouse.md ] || continue # make check-engines runs it
     [ "$page" != docs/archive/backup.md ] || continue # it needs brokers: make backups runs it
     [ "$page" != docs/archive/query.md ] || continue # it needs DuckDB: make check-formats runs it
     [ "$page" != docs/consume/confluent.md ] || continue # make check-confluent runs it
-    [ "$page" != docs/consume/database.md ] || continue # the scenario sql runs it
-    [ "$page" != docs/consume/recipes.md ] || continue # and this one
-    [ "$page" != docs/consume/saver.md ] || continue   # and this one
-    ! grep -q "\"$page\"" tests/kafka/pages.py || continue # it needs a cluster
+    [ "$page" != docs/consume/recipes.md ] || continue # the scenario sql runs it
+    ! grep -q "\"${page}[\"#]" tests/kafka/pages.py || continue # it needs a cluster
     python3 -B tests/tooling/docs.py "$KRC" "$page" >"$dir/out" 2>&1
     same "$page" 0 $?
     grep -v '^docs: .* 0 failed$' "$dir/out" >&2

@@ -38,8 +38,10 @@ def names_in(tree):
         found = re.findall(pattern, text, re.M)
         assert found, f"{pattern} finds no names in {reference / pages}"
         names |= {(name,) for name in found}
-    for page in reference.glob("commands/*.md"):
+    for page in set(reference.glob("commands/*.md")) - {reference / "commands/shared.md"}:
         for row in re.findall(r"(?m)^- \*\*`(-.*?)`\*\*", page.read_text()):
             flags = re.findall(r"(?:^|, )(-[^ ,]+)", row)
             names |= {(page.stem.split("-")[-1], flag) for flag in flags}
+        for row in re.findall(r"(?m)^- \[Shared\].*", page.read_text()):
+            names |= {(page.stem.split("-")[-1], flag) for flag in re.findall("`(.*?)`", row)}
     return names

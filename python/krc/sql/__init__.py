@@ -8,7 +8,7 @@
         consumer.join("orders")
         consumer.run(save, records=500)
 
-docs/consume/database.md is the guide, and docs/reference/checkpoints.md describes the tables.
+docs/consume/service.md is the guide, and docs/reference/services.md describes the tables.
 """
 
 from ._consumer import Consumer

@@ -1,4 +1,4 @@
-"""Decides where a service continues, without I/O.  docs/internals/services.md shows the table."""
+"""Decides where a service continues, without I/O.  docs/reference/services.md shows the table."""
 
 import enum
 from collections.abc import Callable, Collection, Mapping

@@ -24,7 +24,7 @@ PROGRAMS = {
     "docs/consume/c.md#cache.c": "{address}",
     "docs/consume/c.md#consumer.c": "{address}",
     "docs/consume/librdkafka.md#port.c": "bootstrap.servers {address} group.id {name}",
-    "docs/consume/service.md#service.py": "{address}",
+    "docs/consume/service.md#workers.py": "{address}",
     "examples/embedded.c": "{address} {topic}",
     "examples/follow.c": "{address} {topic} follow.db",
     "examples/json_database.c": "{topic} json.db decode.value=json " + MEMBER,

@@ -34,8 +34,8 @@ RESUMING = {
     "member_database": (f"t db {MEMBER}", ROWS),
     "c.md#consumer.c": ("{address}", GROUP),
     "librdkafka.md#port.c": (MEMBER.replace("=", " "), GROUP),
-    "saver.md#service.c": ("db properties t", ROWS),
-    "service.md#service.py": ("{address}", GROUP),
+    "service-c.md#service.c": ("db properties t", ROWS),
+    "service.md#workers.py": ("{address}", GROUP),
     "python.md#commit_async": ("", GROUP),
     "decode.md#decoded_values": ("", GROUP),
 }
@@ -69,7 +69,7 @@ def command_of(tmp_path_factory):
 
     def compiled(name):
         if not (path := folder / re.sub(r"\W", "-", name)).exists():
-            saver = ["-DSAVER_SQLITE", "examples/saver/saver.c"] * ("saver" in name)
+            saver = ["-DSAVER_SQLITE", "examples/saver/saver.c"] * name.endswith("#service.c")
             flags = "-w", "-Iinclude", "-Iexamples/saver", f"-L{build}", f"-Wl,-rpath,{build}"
             command = "cc", *flags, "-xc", "-", *saver, "-o", path, "-lkrc", "-lsqlite3"
             subprocess.run(command, input=text_of(name).encode(), check=True)
@@ -145,7 +145,7 @@ def test_a_loss_is_reported_once(site, name, start):
     def has_reached_the_end():
         return site.offset(RESUMING[name][1]) == site.end
 
-    if "saver" in name:
+    if name.endswith("#service.c"):
         with contextlib.closing(sqlite3.connect(site.folder / "db")) as db:
             db.executescript(TABLES)
     site.produce()
@@ -190,7 +190,7 @@ def test_the_work_before_a_stuck_transaction_is_saved(site, name):
 
 def test_the_tutorial_saves_its_rows_before_a_stuck_transaction(site):
     shutil.copytree("tests/data/fixtures/kafka-4.3.1/txns-open-0", site.folder / "logs/t-0")
-    with site.running("sqlite.md#sizes.c", "") as process:
+    with site.running("service-c.md#sizes.c", "") as process:
         assert process.wait(60) == 3 and "transaction" in site.said()
     with contextlib.closing(sqlite3.connect(site.folder / "app.db")) as db:
         assert db.execute(STORE).fetchall() == [(136,)]
@@ -198,7 +198,7 @@ def test_the_tutorial_saves_its_rows_before_a_stuck_transaction(site):
 
 @pytest.mark.parametrize("name", RESUMING)
 def test_a_service_saves_its_work_while_a_transaction_is_stuck(site, name):
-    if "saver" in name:
+    if name.endswith("#service.c"):
         with contextlib.closing(sqlite3.connect(site.folder / "db")) as db:
             db.executescript(TABLES)
     site.produce()

@@ -1,7 +1,7 @@
 /*
  * The commit metadata of a service that keeps its positions in the table krc_checkpoints.  The tools
  * never open its database, so this metadata is all that they and the service know of each other.
- * docs/internals/services.md has the three forms.
+ * docs/reference/services.md has the three forms.
  */
 #ifndef KRC_ADMIN_GROUPS_SERVICE_MARK_H
 #define KRC_ADMIN_GROUPS_SERVICE_MARK_H
