@@ -218,8 +218,8 @@ static const struct cmd_flag flags[] = {
     {0, "execute", NULL, "carry out the plan; without this flag, krc only shows it",
      SWITCH(execute)},
     {0, "dry-run", NULL, "change nothing (the default)", SWITCH(dry_run)},
-    {0, "missing-only", NULL, "delete nothing; only mark files that are already missing as expired",
-     SWITCH(missing_only)},
+    {0, "missing-only", NULL,
+     "delete nothing; only record files that are already missing as expired", SWITCH(missing_only)},
     {0, "not-compacted", NULL, "treat topics whose cleanup.policy is unknown as not compacted",
      SWITCH(not_compacted)},
     {0, "force", NULL,
@@ -250,7 +250,7 @@ const struct cmd_command cmd_prune = {
     .summary = "expire the old files of an archive",
     .usage = "DIR|s3://BUCKET/PREFIX --keep DURATION [--execute] [flags]\n"
              "DIR|s3://BUCKET/PREFIX --before @TIME [--execute] [flags]",
-    .text = "Mark old files as expired, and then delete them and the restore points of the same "
+    .text = "Record old files as expired, and then delete them and the restore points of the same "
             "age. Readers start after the expired records, and do not count them as lost. The "
             "replay may be running. If a prune is interrupted, run it again.\n"
             "If -b or -F names a cluster, krc asks it which topics are compacted, and how far the "

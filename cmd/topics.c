@@ -304,7 +304,7 @@ const struct cmd_command cmd_topics = {
     .text =
         "List partitions: leader, preferred leader, replicas, in-sync replicas, eligible leader "
         "replicas, the leader's rack, log start offset, last stable offset, high watermark, and "
-        "for log directories the log end offset. A dash marks an unknown value.\n",
+        "for log directories the log end offset. A dash stands for an unknown value.\n",
     .common = "-b|-d|-t|-J|-F",
     .examples = "  krc topics -b localhost:9092\n"
                 "  krc topics -d /var/lib/kafka -t orders -J | jq .highWatermark",

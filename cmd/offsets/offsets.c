@@ -232,7 +232,7 @@ static int start_at(const struct cmd_command *self, int argc, char **argv)
     "Lag ends at the last stable offset; offsets beyond it, in or after open transactions, are " \
     "undecided. Lag is 0 if no deliverable record is left, for example only transaction markers."
 #define MARKS                                                                                \
-    "krc marks an offset if it is outside the log, or if an open transaction holds a newer " \
+    "krc flags an offset if it is outside the log, or if an open transaction holds a newer " \
     "commit for it."
 #define INSIDE                                                                                     \
     "With -b or -d, krc refuses an offset beyond the end of the log. It replaces an offset whose " \
@@ -475,18 +475,19 @@ static const struct cmd_section groups_sections[] = {
     {"Flags", groups_flags, 0}, LOGS, MESSAGES, {0}};
 
 const struct offsets_action cmd_offsets_groups = {
-    .command = {.name = "offsets groups",
-                .summary = "list groups with state, members and total lag",
-                .usage = "-b HOST:PORT|-d DIR [-g GROUP] [-t TOPIC] [flags]",
-                .text =
-                    "List consumer groups: type, state, number of members, assignor, "
-                    "coordinator, and total lag. A dash marks an unknown value. With -t, list only "
-                    "the groups that have committed offsets in the topic, and their lag in it.\n",
-                .common = "-b|-d|-g|-t|-J|-F",
-                .examples = "  krc offsets groups -b localhost:9092\n"
-                            "  krc offsets groups -b localhost:9092 -t orders -J",
-                .sections = groups_sections,
-                RUN},
+    .command =
+        {.name = "offsets groups",
+         .summary = "list groups with state, members and total lag",
+         .usage = "-b HOST:PORT|-d DIR [-g GROUP] [-t TOPIC] [flags]",
+         .text =
+             "List consumer groups: type, state, number of members, assignor, "
+             "coordinator, and total lag. A dash stands for an unknown value. With -t, list only "
+             "the groups that have committed offsets in the topic, and their lag in it.\n",
+         .common = "-b|-d|-g|-t|-J|-F",
+         .examples = "  krc offsets groups -b localhost:9092\n"
+                     "  krc offsets groups -b localhost:9092 -t orders -J",
+         .sections = groups_sections,
+         RUN},
     .act = offsets_groups,
     .needs_log = true,
 };

@@ -530,7 +530,7 @@ class Consumer(Handle):
     # ---- Offsets
 
     def ack(self, done: Batch | Record) -> None:
-        """Marks this, and all before it in its partition, as processed.  Records that a retry()
+        """Finishes this, and all before it in its partition.  Records that a retry()
         has gone back to since, or whose topic was recreated or truncated, count for nothing."""
         if not self.__reader._quick_ack(done):
             self._unless_committing(functools.partial(self._ack, done))
@@ -544,7 +544,7 @@ class Consumer(Handle):
              getattr(batch, "_topic_id", NO_TOPIC_ID), -1 if epoch is None else epoch)
 
     def done(self, batch: Batch) -> None:
-        """For workers: marks only this batch as processed, in any order.  It is acknowledged once all
+        """For workers: finishes only this batch, in any order.  It is acknowledged once all
         earlier batches of its partition are done.  If the partition is gone, nothing happens."""
         if not self.__reader._quick_done(batch):
             self._give_back(self.__reader._finish, batch)
