@@ -55,7 +55,7 @@ krc_ask_make(print-LIBS libraries)
 krc_ask_make(print-WITH_ARCHIVES archives)
 krc_ask_make(print-CORE_LIBS core_libraries)
 # What is linked is decided now, even if the environment changes or ISA-L is installed later.
-foreach(name HAVE_ISAL LINK_OPENSSL)
+foreach(name HAVE_ISAL LINK_OPENSSL LINK_PCRE2)
   krc_ask_make(print-${name} value)
   list(APPEND make "${name}=${value}")
 endforeach()

@@ -37,7 +37,7 @@ CMD_SRC := $(sort $(wildcard cmd/*.c cmd/*/*.c))
 LIB_OBJ := $(LIB_SRC:%.c=$(BUILD)/%.o)
 CMD_OBJ := $(CMD_SRC:%.c=$(BUILD)/%.o)
 
-REQUIRED := libuv sqlite3 libzstd liblz4 zlib openssl
+REQUIRED := libuv sqlite3 libzstd liblz4 zlib openssl libpcre2-8
 include scripts/deps.mk
 include scripts/progress.mk
 

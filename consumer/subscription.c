@@ -121,9 +121,10 @@ int krc_report_lost_folders(krc *handle, const char *topic, krc_error *error)
     krc_pattern *pattern = NULL;
     if (topic[0] == '^' && lost->count > 0)
         KRC_TRY(krc_pattern_new(&pattern, topic, error));
-    for (size_t i = 0; i < lost->count; i++) {
+    int rc = KRC_OK;
+    for (size_t i = 0; rc >= 0 && i < lost->count; i++) {
         const struct krc_lost_folder *l = &lost->list[i];
-        if (!krc_topic_matches(handle->config, topic, pattern, l->topic))
+        if ((rc = krc_topic_match(handle->config, topic, pattern, l->topic, error)) <= 0)
             continue;
         struct krc_event cause = krc_note_event(
             KRC_KIND_END_INCOMPLETE, l->topic,
@@ -133,7 +134,7 @@ int krc_report_lost_folders(krc *handle, const char *topic, krc_error *error)
         krc_push_event(handle, &cause);
     }
     krc_pattern_free(pattern);
-    return KRC_OK;
+    return rc < 0 ? rc : KRC_OK;
 }
 
 /* The partitions of log directories never change, so they are assigned at once: all, or none. */

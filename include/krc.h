@@ -160,9 +160,9 @@ KRC_API int krc_join(krc *krc, const char *const *topics, size_t count,
  * read them again, call krc_seek.
  *
  * A leading ^ makes `topic` a regular expression, which may match several topics.  It matches
- * internal topics only if "exclude.internal.topics" is false.  The syntax is POSIX extended, plus
- * `\d` and `(?i)`, and a match does not have to reach the end of the name.  Back references and
- * repetitions of more than 50,000 steps are not supported.
+ * internal topics only if "exclude.internal.topics" is false.  The syntax is that of PCRE2, which is
+ * nearly Java's, without back references.  A match does not have to reach the end of the name.  If a
+ * match hits a limit, as nested lookaheads can, this call or each later poll returns KRC_E_INVALID.
  *
  * Partitions and topics that are created later are also assigned, each with a KRC_EVENT_ASSIGNED.
  * They are read from their beginning, or, with KRC_STORED, from their committed offset if they have

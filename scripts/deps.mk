@@ -3,7 +3,7 @@
 
 # A static program loads no library, and Debian has no static ISA-L.
 ifeq ($(VARIANT),static)
-$(foreach name,LINK_OPENSSL WITHOUT_ISAL WITHOUT_CURL WITHOUT_KERBEROS,$(eval override $(name) := 1))
+$(foreach name,LINK_OPENSSL LINK_PCRE2 WITHOUT_ISAL WITHOUT_CURL WITHOUT_KERBEROS,$(eval override $(name) := 1))
 REQUIRED := $(patsubst libuv,$(shell $(PKG) --exists libuv-static && echo libuv-static || echo libuv),$(REQUIRED))
 PKG      += --static
 endif
@@ -14,10 +14,12 @@ DEPS_CFLAGS := $(shell $(PKG) --cflags $(REQUIRED) 2>/dev/null)
 # Files beyond 2 GiB on 32-bit systems.
 DEPS_CFLAGS += $(if $(FOR_32_BITS),-D_FILE_OFFSET_BITS=64)
 
-# On Linux, OpenSSL is loaded at its first use.  LINK_OPENSSL=1 links it instead.
+# On Linux, OpenSSL and PCRE2 are loaded at their first use.  LINK_OPENSSL=1 and LINK_PCRE2=1 link
+# them instead.
 LINK_OPENSSL ?= $(if $(FOR_LINUX),,1)
-LINKED      := $(filter-out $(if $(LINK_OPENSSL),,openssl),$(REQUIRED))
-DEPS_CFLAGS += $(if $(LINK_OPENSSL),,-DKRC_LOAD_OPENSSL)
+LINK_PCRE2   ?= $(if $(FOR_LINUX),,1)
+LINKED      := $(filter-out $(if $(LINK_OPENSSL),,openssl) $(if $(LINK_PCRE2),,libpcre2-8),$(REQUIRED))
+DEPS_CFLAGS += $(if $(LINK_OPENSSL),,-DKRC_LOAD_OPENSSL) $(if $(LINK_PCRE2),-DKRC_LINK_PCRE2)
 REQUIRED_LIBS := $(shell $(PKG) --libs $(LINKED) 2>/dev/null) -ldl
 DEPS_LIBS   := $(REQUIRED_LIBS)
 

@@ -29,7 +29,7 @@ jobs:
     runs-on: macos-latest
     steps:
       - uses: actions/checkout@v4
-      - run: brew install make pkgconf libuv sqlite zstd lz4 zlib openssl isa-l xxhash
+      - run: brew install make pkgconf libuv sqlite zstd lz4 zlib openssl pcre2 isa-l xxhash
       - run: gmake all demo build/release/python/krc/_lists.abi3.so
       - run: PYTHONPATH=build/release/python python3 -m krc --version
 

@@ -8,6 +8,7 @@
 
 #include "base/vec.h"
 #include "cmd/common/library.h"
+#include "cmd/common/verdict.h"
 
 /* Topics of the same name form a chain, and so do all regular expressions, under this name. */
 static const char patterns[] = "^";
@@ -92,10 +93,12 @@ static const char *fill_topic(struct cmd_selection *selection, struct cmd_topic 
         return NULL;
     if (error.code == KRC_E_NOMEM)
         return "out of memory";
-    const char *quote = strrchr(
-        error.message, '"'); /* the part after the quoted text, which the caller's message has */
-    snprintf(selection->why, sizeof selection->why, "invalid regular expression%.300s",
-             quote == NULL ? "" : quote + 1);
+    const char *after_text = strstr(error.message, "\": "); /* the caller quotes the text itself */
+    if (error.code == KRC_E_INVALID && after_text != NULL)
+        snprintf(selection->why, sizeof selection->why, "invalid regular expression%.300s",
+                 after_text + 1);
+    else
+        snprintf(selection->why, sizeof selection->why, "%.399s", error.message);
     return selection->why;
 }
 
@@ -141,10 +144,16 @@ static size_t next_candidate(const struct cmd_selection *selection, size_t i)
     return is_last_name ? first_in_chain(selection, patterns) : topic->next;
 }
 
+/* A match that hits a limit ends the command, which must not act on a selection that is a guess. */
 static bool matches(const struct cmd_topic *topic, const char *name)
 {
-    return topic->pattern != NULL ? krc_pattern_matches(topic->pattern, name)
-                                  : strcmp(topic->name, name) == 0;
+    if (topic->pattern == NULL)
+        return strcmp(topic->name, name) == 0;
+    krc_error error;
+    int rc = krc_pattern_match(topic->pattern, name, &error);
+    if (rc < 0)
+        exit(cmd_fail(&error));
+    return rc > 0;
 }
 
 bool cmd_selects_by(const struct cmd_selection *selection, size_t i, const char *topic,

@@ -215,6 +215,7 @@ static int follow_group(krc *handle, krc_error *error)
     if (handle->leaving != NULL)
         krc_advance_leaving(handle);
     KRC_TRY(follow_changes(handle, member, error));
+    KRC_TRY(krc_member_check_patterns(member, error));
     if (is_alive)
         KRC_TRY(keep_pace(handle, member, error));
     if (member->state != KRC_MEMBER_REFUSED || handle->reported_refusal)
@@ -231,10 +232,11 @@ static bool is_complete(const krc *handle)
     return handle->joining == KRC_NOT_JOINED;
 }
 
+/* If a match fails, follow_group reports that. */
 static bool is_matched(const struct krc_membership *member, const struct krc_topic *topic)
 {
     for (size_t i = 0; topic->is_known && i < member->pattern_count; i++)
-        if (krc_pattern_matches(member->patterns[i].pattern, topic->name))
+        if (krc_pattern_match(member->patterns[i].pattern, topic->name, NULL) > 0)
             return true;
     return false;
 }

@@ -9,12 +9,13 @@ static bool is_kafkas_own(const char *topic)
            strcmp(topic, "__share_group_state") == 0 || strcmp(topic, "__cluster_metadata") == 0;
 }
 
-bool krc_topic_matches(const krc_config *config, const char *topic, krc_pattern *pattern,
-                       const char *name)
+int krc_topic_match(const krc_config *config, const char *topic, krc_pattern *pattern,
+                    const char *name, krc_error *error)
 {
+    if (pattern == NULL)
+        return strcmp(name, topic) == 0;
     bool is_excluded = config->exclude_internal_topics && is_kafkas_own(name);
-    return pattern != NULL ? !is_excluded && krc_pattern_matches(pattern, name)
-                           : strcmp(name, topic) == 0;
+    return is_excluded ? 0 : krc_pattern_match(pattern, name, error);
 }
 
 int krc_places_match(const struct krc_log_places *places, const krc_config *config,
@@ -24,10 +25,12 @@ int krc_places_match(const struct krc_log_places *places, const krc_config *conf
     bool any = false;
     if (topic[0] == '^')
         KRC_TRY(krc_pattern_new(&pattern, topic, error));
-    for (size_t i = 0; i < places->count; i++)
-        if (krc_topic_matches(config, topic, pattern, places->list[i].topic))
+    int rc = KRC_OK;
+    for (size_t i = 0; rc >= 0 && i < places->count; i++)
+        if ((rc = krc_topic_match(config, topic, pattern, places->list[i].topic, error)) > 0)
             matches[i] = any = true;
     krc_pattern_free(pattern);
+    KRC_TRY(rc);
     if (any)
         return KRC_OK;
     return krc_fail(error, KRC_E_NOT_FOUND, "the log directories have no topic \"%s\"", topic);

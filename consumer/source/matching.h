@@ -5,9 +5,10 @@
 #include "base/pattern.h"
 #include "consumer/source/places.h"
 
-/* Returns whether `name` is `topic`, or matches `pattern` if `topic` was compiled to that. */
-bool krc_topic_matches(const krc_config *config, const char *topic, krc_pattern *pattern,
-                       const char *name);
+/* Returns 1 if `name` is `topic`, or matches `pattern` if `topic` was compiled to that; else 0, or
+ * the error of krc_pattern_match. */
+int krc_topic_match(const krc_config *config, const char *topic, krc_pattern *pattern,
+                    const char *name, krc_error *error) KRC_MUST_USE;
 
 /* Sets `matches[i]` if the i-th place belongs to `topic`, which is a name or a pattern with a leading ^.
  * KRC_E_NOT_FOUND: no place matches. */

@@ -77,6 +77,13 @@ def test_an_exclusion_without_a_match(s):
     assert "matches no" not in s.back_up("--exclude", "^b").stderr
 
 
+def test_an_exclusion_that_hits_a_limit(s):
+    too_deep = "^a|b" + "(?=" * 8 + ")" * 8
+    assert "cannot tell whether" in s.back_up("--exclude", too_deep, status=1).stderr
+    s.back_up()
+    assert "cannot tell whether" in s.restore("--exclude", too_deep, status=1).stderr
+
+
 def test_a_restore_into_its_own_compacted_result(s):
     for _ in range(2):
         s.cluster.produce(("b", 0), "kl")

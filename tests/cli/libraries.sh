@@ -1,5 +1,5 @@
 #!/bin/sh
-# krc starts and reads without OpenSSL, libsnappy and libcurl, and says when it needs one of them.
+# krc starts and reads without OpenSSL, PCRE2, libsnappy and libcurl, and says when it needs one of them.
 
 me=tests/cli/libraries.sh
 . tests/cli/common
@@ -25,6 +25,15 @@ typed=tests/data/decode
 run 0 read -d $typed/logs -t orders --decode value=avro:$typed/order.avsc
 run 1 read -d $typed/logs -t orders --decode value=avro --registry http://127.0.0.1:1
 same 'a registry without libcurl' 1 "$(grep -c 'libcurl, which gets' "$dir/err")"
+
+if [ -z "${LINK_PCRE2:-}" ]; then
+    without libpcre2-8.so.0
+    run 0 read -d "$LOGS" -t txns
+    run 2 read -d "$LOGS" -t ^txns
+    unset LD_LIBRARY_PATH # grep needs PCRE2, too
+    same 'a pattern without PCRE2' 1 "$(grep -c 'cannot load PCRE2.*libpcre2-8-0' "$dir/err")"
+    rm "$dir/libpcre2-8.so.0"
+fi
 
 [ -z "${LINK_OPENSSL:-}" ] || exit 0
 without libssl.so.3 libcrypto.so.3

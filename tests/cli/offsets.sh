@@ -63,7 +63,7 @@ done
 expect 2 '' "krc: -p \"3-1\": use 0 or 0,3 or 0-7$more" list --store "$db" -p 3-1
 expect 2 '' "krc: -t \"a:x\": use TOPIC, TOPIC:0,3 or ^REGEX$more" \
     list --store "$db" -t a:x
-expect 2 '' "krc: -t \"^(\": invalid regular expression: unclosed ($more" list --store "$db" -t '^('
+expect 2 '' "krc: -t \"^(\": invalid regular expression: missing closing parenthesis$more" list --store "$db" -t '^('
 expect 2 '' "krc: offsets list: does not use --execute, which is a flag of krc offsets import$more" list --store "$db" --execute
 expect 2 '' "krc: offsets list: does not use --dry-run, which is a flag of krc offsets import$more" list --store "$db" --dry-run
 expect 2 '' "krc: offsets import: does not use --to-offset, which is a flag of krc offsets reset$more" \

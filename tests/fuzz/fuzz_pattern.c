@@ -20,7 +20,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         size_t len = strlen(text);
         const char *name = text + len + (len < size);
         if (strlen(name) <= 249 &&
-            krc_pattern_matches(pattern, name) != krc_pattern_matches(pattern, name))
+            krc_pattern_match(pattern, name, NULL) != krc_pattern_match(pattern, name, NULL))
             abort();
         krc_pattern_free(pattern);
     } else if (error.code != KRC_E_INVALID && error.code != KRC_E_NOMEM) {

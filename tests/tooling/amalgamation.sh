@@ -7,7 +7,7 @@ me=tests/tooling/amalgamation.sh
 make --no-print-directory amalgamation >"$dir/out" 2>&1
 same 'exit status of make amalgamation' 0 $?
 cp "${BUILD:-build/release}"/packaging/krc.c "${BUILD:-build/release}"/packaging/*.h examples/checksum.c "$dir"
-libs=$(pkg-config --libs libuv sqlite3 libzstd liblz4 zlib openssl)
+libs=$(pkg-config --libs libuv sqlite3 libzstd liblz4 zlib openssl libpcre2-8)
 # shellcheck disable=SC2086
 (cd "$dir" && ${CC:-cc} -std=c11 -O0 -Wall -Wextra -Werror -DNDEBUG -D_GNU_SOURCE -I. krc.c checksum.c -o checksum $libs -pthread 2>err)
 same 'what the compiler says' '' "$(cat "$dir/err")"

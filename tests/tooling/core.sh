@@ -34,6 +34,7 @@ same 'it has no archives' 1 "$("$dir/one_file" s3://bucket txns 2>&1 | grep -c '
 succeeds make -C "$tree" core
 core=$tree/$BUILD/libkrc-core.a
 [ -z "$(make -s print-LINK_OPENSSL)" ] || libs="$libs $(pkg-config --libs openssl)"
+[ -z "$(make -s print-LINK_PCRE2)" ] || libs="$libs $(pkg-config --libs libpcre2-8)"
 
 # With all of its objects, so that none can lack a name.
 succeeds ${CC:-cc} $TEST_CFLAGS -Iinclude tests/tooling/install/open.c -o "$dir/open" \

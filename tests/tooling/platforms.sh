@@ -12,9 +12,9 @@ count() {
     grep -cE -e "$1" "$dir/out"
 }
 links arm64-apple-macos
-same 'macOS' '0 1 2' "$(count '-z,|-soname') $(count '-install_name.*/libkrc.dylib') $(count -lssl)"
+same 'macOS' '0 1 2' "$(count '-z,|-soname') $(count '-install_name.*/libkrc.dylib') $(count '-lssl.*-lpcre2-8')"
 links aarch64-linux-gnu
-same 'Linux' '2 1' "$(count -z,relro) $(count '-soname.*/libkrc.so')"
+same 'Linux' '2 1 0' "$(count -z,relro) $(count '-soname.*/libkrc.so') $(count -lpcre2-8)"
 
 printf 'Name: SQLite\nDescription: of RHEL 8\nVersion: 3.26.0\n' >"$dir/sqlite3.pc"
 make -s BUILD="$dir/build" PKG_CONFIG_PATH="$dir" deps 2>"$dir/err"

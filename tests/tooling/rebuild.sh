@@ -4,7 +4,7 @@
 me=tests/tooling/rebuild.sh
 . tests/cli/common
 . tests/tooling/install/common
-unset MAKEFLAGS MAKELEVEL BUILD VARIANT WERROR CC CFLAGS LDFLAGS LINK_OPENSSL
+unset MAKEFLAGS MAKELEVEL BUILD VARIANT WERROR CC CFLAGS LDFLAGS LINK_OPENSSL LINK_PCRE2
 small_tree "$dir/tree"
 cd "$dir/tree" || exit 1
 

@@ -27,7 +27,7 @@ PATH=$dir/bin /bin/sh scripts/setup show >"$dir/out"
 same 'setup show without a known package manager' 1 "$(grep -c 'Debian calls it: gcc ' "$dir/out")"
 stub apk 'exit 1'
 line='to install what the build needs: apk add build-base pkgconf libuv-dev sqlite-dev zstd-dev'
-line="$line lz4-dev zlib-dev openssl-dev isa-l-dev xxhash-dev curl-dev krb5-dev"
+line="$line lz4-dev zlib-dev openssl-dev pcre2-dev isa-l-dev xxhash-dev curl-dev krb5-dev"
 setup 0 "$line" '' show
 setup 0 "$line python3-dev" '' show python
 
@@ -42,7 +42,7 @@ done
 rm "$dir/bin/apk"
 stub brew 'exit 1'
 line='to install what the build needs: brew install make pkgconf libuv sqlite zstd lz4 zlib openssl'
-setup 0 "$line isa-l xxhash" '' show
+setup 0 "$line pcre2 isa-l xxhash" '' show
 
 stub dpkg-query 'case $4 in libuv1-dev | jq) exit 1 ;; esac; echo installed'
 stub id 'echo 1000'

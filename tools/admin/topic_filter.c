@@ -29,17 +29,19 @@ void krc_topic_filter_close(struct krc_topic_filter *f)
     free((void *)f->patterns);
 }
 
-bool krc_topic_filter_matches_at(const struct krc_topic_filter *f, size_t i, const char *topic)
+int krc_topic_filter_match_at(const struct krc_topic_filter *f, size_t i, const char *topic,
+                              krc_error *error)
 {
-    return f->patterns[i] != NULL ? krc_pattern_matches(f->patterns[i], topic)
+    return f->patterns[i] != NULL ? krc_pattern_match(f->patterns[i], topic, error)
                                   : strcmp(f->texts[i], topic) == 0;
 }
 
-bool krc_topic_filter_matches(const struct krc_topic_filter *f, const char *topic,
-                              bool only_by_name)
+int krc_topic_filter_match(const struct krc_topic_filter *f, const char *topic, bool only_by_name,
+                           krc_error *error)
 {
-    for (size_t i = 0; i < f->count; i++)
-        if ((f->patterns[i] == NULL || !only_by_name) && krc_topic_filter_matches_at(f, i, topic))
-            return true;
-    return false;
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < f->count; i++)
+        if (f->patterns[i] == NULL || !only_by_name)
+            rc = krc_topic_filter_match_at(f, i, topic, error);
+    return rc;
 }

@@ -20,11 +20,11 @@ int krc_topic_filter_open(struct krc_topic_filter *filter, const krc_options *op
                           enum krc_option option, krc_error *error) KRC_MUST_USE;
 void krc_topic_filter_close(struct krc_topic_filter *filter);
 
-/* The first function returns whether the i-th entry matches the topic, and the second whether any
- * entry does.  They are not thread-safe. */
-bool krc_topic_filter_matches_at(const struct krc_topic_filter *filter, size_t i,
-                                 const char *topic);
-bool krc_topic_filter_matches(const struct krc_topic_filter *filter, const char *topic,
-                              bool only_by_name);
+/* The first function returns 1 if the i-th entry matches the topic, and the second if any entry
+ * does; else 0, or the error of krc_pattern_match.  They are not thread-safe. */
+int krc_topic_filter_match_at(const struct krc_topic_filter *filter, size_t i, const char *topic,
+                              krc_error *error) KRC_MUST_USE;
+int krc_topic_filter_match(const struct krc_topic_filter *filter, const char *topic,
+                           bool only_by_name, krc_error *error) KRC_MUST_USE;
 
 #endif

@@ -176,6 +176,7 @@ static void relay_failure(void *arg, const krc_error *error)
 
 /* ---- Saving ---------------------------------------------------------------------------------- */
 
+/* If a match fails, the replay fails with it, because it has the same patterns. */
 static bool is_subscribed_to(const struct backing_up *b, const struct krc_partition *partition)
 {
     const struct krc_confinement *only = &b->config->confinement;
@@ -184,7 +185,7 @@ static bool is_subscribed_to(const struct backing_up *b, const struct krc_partit
     if (krc_partition_map_find(&b->named, partition->topic, KRC_ALL_PARTITIONS) != NULL)
         return true;
     for (size_t i = 0; i < b->pattern_count; i++)
-        if (krc_pattern_matches(b->patterns[i], partition->topic))
+        if (krc_pattern_match(b->patterns[i], partition->topic, NULL) > 0)
             return !partition->is_internal || !b->config->exclude_internal_topics;
     return false;
 }

@@ -111,3 +111,10 @@ void krc_member_find_topics(struct krc_membership *member)
             member->settings.accepts == NULL) /* else the pattern is not the user's selection */
             krc_discovery_note_unmatched(&member->patterns[i]);
 }
+
+int krc_member_check_patterns(const struct krc_membership *member, krc_error *error)
+{
+    for (size_t i = 0; i < member->pattern_count; i++)
+        KRC_TRY(krc_discovery_check(&member->patterns[i], error));
+    return KRC_OK;
+}

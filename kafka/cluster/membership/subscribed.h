@@ -23,4 +23,7 @@ bool krc_member_is_subscribed(const struct krc_membership *member, struct krc_by
 bool krc_member_knows_topics(const struct krc_membership *member);
 void krc_member_find_topics(struct krc_membership *member);
 
+/* Fails if a pattern has hit a limit, so that topics may be missing from the subscription. */
+int krc_member_check_patterns(const struct krc_membership *member, krc_error *error) KRC_MUST_USE;
+
 #endif

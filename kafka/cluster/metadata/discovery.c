@@ -47,10 +47,18 @@ static int report_topic(struct krc_discovery *d, struct krc_topic *topic, krc_fo
     return p > before ? krc_index_put_number(&d->found, key, p, error) : KRC_OK;
 }
 
-static bool matches(const struct krc_discovery *d, const struct krc_topic *topic)
+static int report_if_matching(struct krc_discovery *d, struct krc_topic *topic, krc_found_fn *found,
+                              void *arg, krc_error *error)
 {
-    return !(topic->is_internal && d->skips_internal) &&
-           (d->pattern == NULL || krc_pattern_matches(d->pattern, topic->name));
+    if (topic->is_internal && d->skips_internal)
+        return KRC_OK;
+    int rc = d->pattern == NULL ? 1 : krc_pattern_match(d->pattern, topic->name, &d->failure);
+    return rc > 0 ? report_topic(d, topic, found, arg, error) : krc_discovery_check(d, error);
+}
+
+int krc_discovery_check(const struct krc_discovery *d, krc_error *error)
+{
+    return krc_return(d->failure.code, &d->failure, error);
 }
 
 /* Returns whether the awaited metadata has arrived.  A topic that has had only temporary errors may
@@ -69,13 +77,13 @@ int krc_discovery_run(struct krc_discovery *d, krc_found_fn *found, void *arg, k
     /* Check for completeness first, because the `found` callback may wait and receive newer
      * metadata. */
     bool is_complete = is_answered(d);
+    KRC_TRY(krc_discovery_check(d, error));
     if (generation < d->unseen)
         return KRC_OK;
     if (d->topic != NULL)
         KRC_TRY(report_topic(d, d->topic, found, arg, error));
     for (size_t i = 0; d->topic == NULL && i < metadata->count; i++)
-        if (matches(d, metadata->list[i]))
-            KRC_TRY(report_topic(d, metadata->list[i], found, arg, error));
+        KRC_TRY(report_if_matching(d, metadata->list[i], found, arg, error));
     d->unseen = generation + 1;
     d->is_current = is_complete;
     d->was_current |= is_complete;

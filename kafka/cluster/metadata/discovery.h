@@ -24,6 +24,7 @@ struct krc_discovery {
     uint64_t awaited;        /* the first generation that can satisfy the latest refresh */
     bool is_current;         /* all partitions that existed at the latest refresh were reported */
     bool was_current;        /* is_current has been true, so partitions found now are new */
+    krc_error failure;       /* of a match that has hit a limit; all later runs repeat it */
     char unmatched[120];     /* the start of the pattern, until it has matched or was reported */
 };
 
@@ -50,6 +51,9 @@ typedef int krc_found_fn(void *arg, struct krc_topic *topic, int32_t partition, 
                          krc_error *error);
 int krc_discovery_run(struct krc_discovery *d, krc_found_fn *found, void *arg,
                       krc_error *error) KRC_MUST_USE;
+
+/* Repeats the error of a run whose pattern has hit a limit. */
+int krc_discovery_check(const struct krc_discovery *d, krc_error *error) KRC_MUST_USE;
 
 /* Reports, once, that the pattern matches no topic.  Call it after krc_discovery_run. */
 void krc_discovery_note_unmatched(struct krc_discovery *discovery);

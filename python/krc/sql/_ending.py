@@ -14,7 +14,6 @@ def pattern_of(topics: Iterable[str]) -> str:
 
 
 def denial(topic: str, readable: Collection[str]) -> str:
-    """A POSIX regular expression cannot exclude a name, so the pattern lists the other topics."""
     cure = f'subscribe to "{pattern_of(readable)}" instead' if readable else "change the pattern"
     return (
         f'the topic "{topic}" was not read, because the cluster now denies it: grant Read on it. '
@@ -23,13 +22,13 @@ def denial(topic: str, readable: Collection[str]) -> str:
 
 
 def matching(topics: Collection[str], names: Iterable[str]) -> set[str]:
-    """Returns the topics that the patterns among `names` match."""
+    """Returns the topics that the patterns among `names` may match."""
     found: set[str] = set()
     for pattern in (name for name in names if name.startswith("^")):
         try:
             found |= {topic for topic in topics if re.search(pattern, topic)}
-        except re.error:  # libkrc has accepted the pattern
-            continue
+        except re.error:  # only PCRE2 knows this syntax, and a loss must not go unnoticed
+            return set(topics)
     return found
 
 

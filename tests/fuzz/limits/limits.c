@@ -6,7 +6,6 @@
 
 #include "admin/committed.h"
 #include "base/json.h"
-#include "base/pattern.h"
 #include "kafka/groups/assign.h"
 #include "kafka/logdir/files.h"
 #include "kafka/protocol/api.h"
@@ -230,15 +229,6 @@ static int read_document(void)
     return rc;
 }
 
-static int match(void)
-{
-    krc_pattern *pattern;
-    KRC_TRY(krc_pattern_new(&pattern, "(a+)+b", NULL));
-    bool matches = krc_pattern_matches(pattern, (char *)input.data);
-    krc_pattern_free(pattern);
-    return matches;
-}
-
 /* ---- The table ------------------------------------------------------------------------------- */
 
 enum { SMALL = 64 << 10, TIMES = 16 };
@@ -269,7 +259,6 @@ static const struct row {
     {"deep_value", text, '[', read_value, false},
     {"tiny_values", arrays, 0, read_document, KRC_OK},
     {"tiny_arrays", arrays, 10, read_document, KRC_OK},
-    {"ambiguous_match", text, 'a', match, false},
 };
 
 static struct cost measure(const struct row *row, size_t size, int *result)

@@ -2,7 +2,7 @@
 
 # These are compiled again, with a call in each basic block.
 COUNTED := $(patsubst %.c,$(BUILD)/counted/%.o,$(wildcard kafka/records/codec*.c kafka/groups/assign*.c) \
-    base/pattern.c kafka/groups/subscription.c kafka/logdir/files.c kafka/protocol/wire.c kafka/records/legacy.c \
+    kafka/groups/subscription.c kafka/logdir/files.c kafka/protocol/wire.c kafka/records/legacy.c \
     kafka/records/records.c kafka/records/snappy_block.c base/json.c \
     tools/admin/committed.c tools/admin/groups/text/committed_read.c)
 

@@ -7,7 +7,7 @@ machine=$1
 build=build/arch/$machine
 root=$PWD/$build/root
 packages="libc6-dev libstdc++-12-dev libuv1-dev libsqlite3-dev libzstd-dev liblz4-dev zlib1g-dev
-    libssl-dev libsnappy-dev check sqlite3"
+    libssl-dev libpcre2-dev libsnappy-dev check sqlite3"
 
 # Unpacks Debian's libraries for an architecture into $root.  apt gets a state of its own, so nothing
 # is installed.
@@ -57,7 +57,7 @@ link_headers() {
     mkdir -p "$root/include"
     (cd /usr/include && cp -rsf "$PWD"/uv* "$PWD"/sqlite3.h "$PWD"/zstd*.h "$PWD"/lz4*.h \
         "$PWD"/zlib.h "$PWD"/zconf.h "$PWD"/xxhash.h "$PWD"/snappy-c.h "$PWD"/check*.h \
-        "$PWD"/openssl "$root/include")
+        "$PWD"/pcre2.h "$PWD"/openssl "$root/include")
     (cd "/usr/include/$(gcc -print-multiarch)" && cp -rsf "$PWD"/openssl "$PWD"/curl "$root/include")
 }
 
@@ -72,9 +72,9 @@ use_musl() {
     # Like the static command, these programs cannot load Debian's modules of OpenSSL.
     musl-gcc -O2 -fPIC -I. -isystem "$root/include" -c packaging/static.c -o "$root/static.o"
     static="$root/static.o -Wl,--wrap=EVP_rc2_40_cbc,--wrap=getaddrinfo"
-    run_tests CC="musl-gcc -isystem $root/include" LINK_OPENSSL=1 \
+    run_tests CC="musl-gcc -isystem $root/include" LINK_OPENSSL=1 LINK_PCRE2=1 \
         LDFLAGS="-L$root/lib $root/glibc_names.o $static" \
-        LIBS="-luv -lsqlite3 -lzstd -llz4 -lz -lssl -lcrypto -lstdc++"
+        LIBS="-luv -lsqlite3 -lzstd -llz4 -lz -lssl -lcrypto -lpcre2-8 -lstdc++"
 }
 
 # Zig comes with the headers of these systems, and knows the names in their C libraries.
@@ -114,6 +114,7 @@ link_for_macos() {
     stand_in liblz4 lz4
     stand_in zlib z
     stand_in openssl ssl crypto
+    stand_in libpcre2-8 pcre2-8
     python=$(basename "$(realpath /usr/bin/python3)")
     cp -rsf "/usr/include/$python"/* "$root/python"
     ln -sf "/usr/include/$(gcc -print-multiarch)/$python/pyconfig.h" "$root/python"

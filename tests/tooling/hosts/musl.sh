@@ -11,7 +11,7 @@ machine=$(gcc -print-multiarch)
 mkdir -p "$dir/lib" "$dir/root/etc/pki/tls/certs"
 cp tests/tooling/hosts/host.c "$dir/reader.c"
 cp build/amalgamation/krc-core.c build/amalgamation/krc.h "$dir"
-for name in uv_a uv sqlite3 zstd lz4 z ssl crypto; do
+for name in uv_a uv sqlite3 zstd lz4 z ssl crypto pcre2-8; do
     [ ! -e "/usr/lib/$machine/lib$name.a" ] || ln -sf "/usr/lib/$machine/lib$name.a" "$dir/lib/lib${name%_a}.a"
 done
 succeeds musl-gcc -O2 -fno-builtin -c tests/tooling/arch/glibc_names.c -o "$dir/names.o"

@@ -44,7 +44,7 @@ echo "the image has $(du -sm "$root" | cut -f 1) MB, of which $(du -sm "$base" |
 cp -R "$LOGS" "$root/logs"
 replays 'the image' "$root/tmp/to" inside "$entrypoint" replay -d /logs --to /tmp/to
 same 'its parts' 1 "$(inside "$entrypoint" --version | grep -c '(ISA-L, libcurl, Kerberos)')"
-for library in libcurl.so.4 libssl.so.3 libgssapi_krb5.so.2; do
+for library in libcurl.so.4 libssl.so.3 libpcre2-8.so.0 libgssapi_krb5.so.2; do
     same "$library, which krc loads" 1 "$(inside ldconfig -p | grep -c "$library ")"
 done
 succeeds inside grep -q 'BEGIN CERTIFICATE' /etc/ssl/certs/ca-certificates.crt

@@ -1,5 +1,5 @@
 /*
- * Patterns match the same names as with the C library's regexec, and use limited memory.
+ * Patterns of POSIX and of Java select the right names, and a limit is an error.
  */
 #include <regex.h>
 #include <stdio.h>
@@ -14,9 +14,10 @@ static bool matches(const char *text, const char *name)
 {
     krc_pattern *p;
     ck_assert_msg(krc_pattern_new(&p, text, &error) == KRC_OK, "%s", error.message);
-    bool found = krc_pattern_matches(p, name);
+    int rc = krc_pattern_match(p, name, &error);
     krc_pattern_free(p);
-    return found;
+    ck_assert_msg(rc >= 0, "%s", error.message);
+    return rc > 0;
 }
 
 static void refuse(const char *text, const char *why)
@@ -37,18 +38,18 @@ static uint32_t draw(uint32_t below)
 /* ---- Compared with the C library ------------------------------------------------------------ */
 
 #ifdef __GLIBC__ /* other C libraries have another dialect */
-static const char *const parts[] = {
-    "a",         "b",       "_",          ".",       "-",           "^",
-    "$",         "|",       "(",          ")",       "*",           "+",
-    "?",         "{2}",     "{0,1}",      "{1,}",    "{,2}",        "{0}",
-    "{2,3}",     "{",       "}",          "{1",      "{3,2}",       "[ab]",
-    "[^a]",      "[a-b]",   "[b-a]",      "[]a]",    "[^]a]",       "[a-]",
-    "[",         "]",       "[a-",        "\\w",     "\\W",         "\\b",
-    "\\B",       "\\<",     "\\>",        "\\.",     "\\",          "\\*",
-    "\\`",       "\\'",     "()",         "(a|b)",   "(ab)*",       "a+",
-    "b?",        "\\s",     "\\S",        "[.a]",    "[[:alpha:]]", "[[:punct:]b]",
-    "[[.a.]-b]", "[[=a=]]", "[[:none:]]", "[a-b-_]", "[--.]",       "[^-a]",
+static const char *const atoms[] = {
+    "a",     "b",    "_",     ".",       "-",           "[ab]",         "[^a]",
+    "[a-b]", "[]a]", "[^]a]", "[a-]",    "\\w",         "\\W",          "\\.",
+    "\\*",   "()",   "(a|b)", "(ab|a|)", "[[:alpha:]]", "[[:punct:]b]", "(a+b?)",
+    "\\s",   "\\S",  "[.a]",  "[--.]",   "[^-a]",       "[{,]",         "]",
+    "}",
 };
+static const char *const repetitions[] = {"",    "",      "",     "*",    "+",   "?",
+                                          "{2}", "{0,1}", "{1,}", "{,2}", "{0}", "{2,3}"};
+static const char *const edges[] = {"^", "$", "|", "\\b", "\\B", "\\<", "\\>", "\\`", "\\'"};
+
+#define ANY_OF(list) (list)[draw(sizeof(list) / sizeof *(list))]
 
 static const char *const names[] = {
     "",     "a",    "b",   "_",   "-",    ".",   "aa",   "ab",          "ba",
@@ -59,42 +60,27 @@ static const char *const names[] = {
 static void compare(const char *text)
 {
     regex_t theirs;
-    krc_pattern *ours;
-    int rc = krc_pattern_new(&ours, text, &error);
-    if (rc < 0 && strstr(error.message, "unknown escape") != NULL)
-        return; /* the C library accepts these as plain letters */
-    int expected = regcomp(&theirs, text, REG_EXTENDED | REG_NOSUB);
-    ck_assert_msg((rc == KRC_OK) == (expected == 0), "%s: %d, regcomp: %d (%s)", text, rc, expected,
-                  rc < 0 ? error.message : "");
-    for (size_t i = 0; rc == KRC_OK && i < sizeof names / sizeof *names; i++) {
-        bool found = krc_pattern_matches(ours, names[i]);
+    ck_assert_msg(regcomp(&theirs, text, REG_EXTENDED | REG_NOSUB) == 0, "%s", text);
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         bool wanted = regexec(&theirs, names[i], 0, NULL, 0) == 0;
-        ck_assert_msg(found == wanted, "%s %s \"%s\", to regexec it %s", text,
-                      found ? "matches" : "does not match", names[i], wanted ? "does" : "does not");
+        ck_assert_msg(matches(text, names[i]) == wanted, "to regexec, %s %s \"%s\"", text,
+                      wanted ? "matches" : "does not match", names[i]);
     }
-    if (expected == 0)
-        regfree(&theirs);
-    if (rc == KRC_OK)
-        krc_pattern_free(ours);
-}
-
-/* In the C library a backslash in [ ] is a plain character. */
-static bool may_escape_in_a_set(const char *text)
-{
-    const char *set = strchr(text, '[');
-    return set != NULL && strchr(set, '\\') != NULL;
+    regfree(&theirs);
 }
 
 START_TEST(compared_with_the_c_library)
 {
-    char text[128];
-    for (int i = 0; i < 30000; i++) {
-        seed = (uint32_t)i;
-        text[0] = '\0';
-        for (uint32_t n = 1 + draw(7); n > 0; n--)
-            strcat(text, parts[draw(sizeof parts / sizeof *parts)]);
-        if (!may_escape_in_a_set(text))
-            compare(text);
+    for (int i = 0; i < 3000; i++) {
+        char text[128] = "^", *end = text + 1;
+        for (uint32_t n = 1 + draw(5); n > 0; n--)
+            if (draw(4) == 0) {
+                end = stpcpy(end, ANY_OF(edges));
+            } else {
+                end = stpcpy(end, ANY_OF(atoms));
+                end = stpcpy(end, ANY_OF(repetitions));
+            }
+        compare(text);
     }
 }
 END_TEST
@@ -129,90 +115,87 @@ START_TEST(extensions)
     ck_assert(matches("^[^\\d]$", "a"));
     ck_assert(!matches("^[^\\d]$", "1"));
     ck_assert(matches("^[a\\D]$", "b"));
-    refuse("^[\\p]", "unknown escape");
-    refuse("^[a-\\d]", "a range cannot end with a class");
-    refuse("^a(?=b)", "only i and : are supported");
-    refuse("^a(?!b)", "only i and : are supported");
-    refuse("^(?)", "only i and : are supported");
-    refuse("^(?:a", "unclosed (");
-    refuse("^(?i)*", "nothing to repeat");
-    refuse("^\\p{Lu}", "supported are \\d \\s \\w \\b");
-    refuse("^\\Aa\\z", "\\ before punctuation");
+}
+END_TEST
+
+START_TEST(patterns_of_java)
+{
+    ck_assert(matches("^(?!_).*", "orders"));
+    ck_assert(!matches("^(?!_).*", "_schemas"));
+    ck_assert(matches("^.*(?<!-dlq)$", "orders"));
+    ck_assert(!matches("^.*(?<!-dlq)$", "orders-dlq"));
+    ck_assert(!matches("^((?!test).)*$", "eu.test.orders"));
+    ck_assert(matches("^\\Qeu.orders\\E-\\d", "eu.orders-1"));
+    ck_assert(!matches("^\\Qeu.orders\\E-\\d", "eu-orders-1"));
+    ck_assert(matches("^(?<region>eu|us)\\..+?$", "us.orders"));
+    ck_assert(matches("^\\A\\p{Lu}[a-z]++\\z", "Orders"));
 }
 END_TEST
 
 /* ---- Limits --------------------------------------------------------------------------------- */
 
-/* The C library needs twice the memory for each additional repetition. */
+static const char *longest_name(void)
+{
+    static char name[250];
+    return memset(name, 'a', sizeof name - 1);
+}
+
+/* Backtracking would take exponential time. */
 START_TEST(nested_repetitions)
 {
-    char text[2100] = "^a";
-    memset(text + 2, '+', 2000);
-    ck_assert(matches(text, "aaa"));
-    ck_assert(!matches(text, "b"));
-    strcpy(text, "^a");
-    for (int i = 0; i < 100; i++)
-        strcat(text, i % 2 == 0 ? "{0,1}" : "*");
-    ck_assert(matches(text, "b"));
-    refuse("^(((a{1,200}){1,200}){1,200}){1,200}", "too large after its repetitions are expanded");
-    refuse("^(a{1,32767}){1,32767}", "too large after its repetitions are expanded");
-    ck_assert(matches("^a{30000}|b", "b"));
+    ck_assert(!matches("^([a-z]+-?)+[.]eu$", "customer-order-events-for-billing.eu.dlq"));
+    ck_assert(!matches("^(a+)+[bc]", longest_name()));
+    ck_assert(!matches("^((a*)*|.*)*[bc]", longest_name()));
+    ck_assert(matches("^.*a.{200}$", longest_name()));
 }
 END_TEST
 
-/* The C library allocates memory for each state, and there is one for each different name. */
-START_TEST(many_states)
+static const char *alternatives(const char *opening, int count)
 {
-    char name[250];
-    krc_pattern *p;
-    ck_assert_int_eq(krc_pattern_new(&p, "^.*a.{200}$", &error), KRC_OK);
-    int found = 0;
-    for (int i = 0; i < 300; i++) {
-        for (size_t k = 0; k < sizeof name - 1; k++)
-            name[k] = "ab"[draw(2)];
-        name[sizeof name - 1] = '\0';
-        bool wanted = name[sizeof name - 1 - 201] == 'a';
-        ck_assert(krc_pattern_matches(p, name) == wanted);
-        found += wanted;
-    }
-    ck_assert_int_gt(found, 100);
-    krc_pattern_free(p);
+    static char text[70000];
+    char *end = stpcpy(stpcpy(text, opening), "none");
+    for (int i = 0; i < count; i++)
+        end += sprintf(end, "|topic%d", i);
+    stpcpy(end, ")$)");
+    return text;
 }
-END_TEST
-
-START_TEST(nested_groups)
-{
-    char text[2 * 1000 + 2];
-    memset(text, '(', 1000);
-    text[1000] = 'a';
-    memset(text + 1001, ')', 1000);
-    text[2001] = '\0';
-    refuse(text, "too many nested (");
-    text[1000 + 1 + 200] = '\0';
-    ck_assert(matches(text + 800, "a"));
-}
-END_TEST
 
 START_TEST(many_branches)
 {
-    static char text[70000] = "^(none";
-    for (int i = 0; i < 4000; i++)
-        snprintf(text + strlen(text), 20, "|topic%d", i);
-    strcat(text, ")$");
-    ck_assert(matches(text, "topic3999"));
-    ck_assert(matches(text, "none"));
-    ck_assert(!matches(text, "topic4000"));
+    ck_assert(matches(alternatives("^((", 2500), "topic2499"));
+    ck_assert(!matches(alternatives("^((", 2500), "topic2500"));
+    ck_assert(!matches(alternatives("^(?!(", 150), "topic149"));
+    ck_assert(matches(alternatives("^(?!(", 150), "topic150"));
+    ck_assert(matches("^(?=(?=(?=(?=(?=(?=(?=a)))))))", "a"));
+}
+END_TEST
+
+static void hits_limit(const char *text, const char *why)
+{
+    krc_pattern *p;
+    ck_assert_int_eq(krc_pattern_new(&p, text, &error), KRC_OK);
+    ck_assert_int_eq(krc_pattern_match(p, longest_name(), &error), KRC_E_INVALID);
+    ck_assert_msg(strstr(error.message, "cannot tell whether") && strstr(error.message, why), "%s",
+                  error.message);
+    krc_pattern_free(p);
+}
+
+START_TEST(a_limit_is_an_error)
+{
+    hits_limit("^.*(?=.*(?=.*(?=[bc])))", "match limit exceeded");
+    hits_limit("^(?=(?=(?=(?=(?=(?=(?=(?=a))))))))", "heap limit exceeded");
+    hits_limit(alternatives("^(?!(", 200), "workspace size exceeded");
 }
 END_TEST
 
 START_TEST(invalid_patterns)
 {
-    refuse("^(", "invalid regular expression \"^(\": unclosed (");
-    refuse("^[a", "unclosed [");
-    refuse("^(a)\\1", "back-references are not supported");
-    refuse("^*", "nothing to repeat");
-    refuse("^a{40000}", "more than 32767 repetitions");
-    refuse("^a\\", "nothing after the backslash");
+    refuse("^(", "invalid regular expression \"^(\": missing closing parenthesis");
+    refuse("^[a", "missing terminating ]");
+    refuse("^(a)\\1", "back references are not supported");
+    refuse("^a\\", "at end of pattern");
+    refuse("^\\y", "unrecognized character");
+    refuse("^(((a{1,200}){1,200}){1,200}){1,200}", "too large");
 }
 END_TEST
 
@@ -228,10 +211,10 @@ int main(void)
 #endif
         typical_patterns,
         extensions,
+        patterns_of_java,
         nested_repetitions,
-        many_states,
-        nested_groups,
         many_branches,
+        a_limit_is_an_error,
         invalid_patterns,
     };
     return run_tests("pattern", tests, sizeof tests / sizeof *tests, nothing, nothing);

@@ -223,13 +223,14 @@ static int plan(krc_restore *r)
                               : krc_restore_check_interrupted(r, open_and_plan, krc_restore_free);
 }
 
+/* A topic whose match fails is listed, so that the plan reports the failure. */
 static bool is_restored(const void *restore, const char *topic, int32_t partition)
 {
     const krc_restore *r = restore;
     bool is_chosen = krc_options_have_selection(r->options)
                          ? krc_options_cover(r->options, topic, partition)
                          : strncmp(topic, "__", 2) != 0;
-    return is_chosen && !krc_topic_filter_matches(&r->excluded, topic, false);
+    return is_chosen && krc_topic_filter_match(&r->excluded, topic, false, NULL) <= 0;
 }
 
 /* Without `listeners`, or for a standby, the findings are held back.  Free the plan after an error, too. */

@@ -52,7 +52,7 @@ static int name_unselected_topic(krc_restore *r, const char *topic)
 {
     if (strncmp(topic, "__", 2) != 0 || is_written_by_brokers(topic) ||
         r->backup.archives->count == 0 || krc_options_selection(r->options) != NULL ||
-        krc_topic_filter_matches(&r->excluded, topic, false))
+        krc_topic_filter_match(&r->excluded, topic, false, NULL) > 0)
         return KRC_OK;
     return KRC_REPORT(
         r, WARNING, KRC_IN_TOPIC(topic),
@@ -149,15 +149,18 @@ static int check_exclusions(krc_restore *r)
 {
     const struct krc_saved_point *point = &r->backup.point;
     bool lists_all = krc_options_selection(r->options) == NULL;
+    for (size_t k = 0; k < r->backup.count; k++)
+        KRC_TRY(krc_topic_filter_match(&r->excluded, r->backup.parts[k].topic, false, r->error));
     if (!lists_all && point->id == 0)
         return KRC_OK;
     for (size_t i = 0; i < r->excluded.count; i++) {
-        bool matches = false;
-        for (size_t k = 0; !matches && k < r->backup.count; k++)
-            matches = krc_topic_filter_matches_at(&r->excluded, i, r->backup.parts[k].topic);
-        for (size_t k = 0; !matches && k < point->log_count; k++)
-            matches = krc_topic_filter_matches_at(&r->excluded, i, point->logs[k].topic);
-        if (matches)
+        int match = 0;
+        for (size_t k = 0; match == 0 && k < r->backup.count; k++)
+            match = krc_topic_filter_match_at(&r->excluded, i, r->backup.parts[k].topic, r->error);
+        for (size_t k = 0; match == 0 && k < point->log_count; k++)
+            match = krc_topic_filter_match_at(&r->excluded, i, point->logs[k].topic, r->error);
+        KRC_TRY(match);
+        if (match > 0)
             continue;
         krc_error why;
         int rc = krc_fail(
@@ -179,7 +182,7 @@ static int check_named_parts(krc_restore *r)
          i++) {
         if (has_named(&r->backup, row))
             continue;
-        if (krc_topic_filter_matches(&r->excluded, row->topic, false))
+        if (krc_topic_filter_match(&r->excluded, row->topic, false, NULL) > 0)
             return krc_fail(r->error, KRC_E_NOT_FOUND,
                             "topic %s is named, but %s leaves it out: drop one of the two",
                             row->topic, krc_option_label(r->options, KRC_OPTION_EXCLUDE));

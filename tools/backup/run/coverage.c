@@ -32,16 +32,17 @@ void krc_coverage_close(struct krc_coverage *c)
     pthread_mutex_destroy(&c->mutex);
 }
 
-bool krc_covers(struct krc_coverage *c, const char *topic, bool is_internal)
+int krc_covers(struct krc_coverage *c, const char *topic, bool is_internal, krc_error *error)
 {
     pthread_mutex_lock(&c->mutex);
-    bool is_included =
+    int included =
         c->included.count == 0
             ? !krc_has_prefix(topic, "__")
-            : krc_topic_filter_matches(&c->included, topic, is_internal && c->skips_internal);
-    bool result = is_included && !krc_topic_filter_matches(&c->excluded, topic, false);
+            : krc_topic_filter_match(&c->included, topic, is_internal && c->skips_internal, error);
+    int excluded = included > 0 ? krc_topic_filter_match(&c->excluded, topic, false, error) : 0;
     pthread_mutex_unlock(&c->mutex);
-    return result;
+    KRC_TRY(excluded);
+    return excluded > 0 ? 0 : included;
 }
 
 /* ---- In the cluster -------------------------------------------------------------------------- */
@@ -79,7 +80,8 @@ static const char *find_idle_exclusion(struct krc_coverage *c, const krc *handle
         bool matches = false;
         pthread_mutex_lock(&c->mutex);
         for (size_t k = 0; !matches && krc_source_partition(handle, k, &p); k++)
-            matches = p.partition == 0 && krc_topic_filter_matches_at(&c->excluded, i, p.topic);
+            matches =
+                p.partition == 0 && krc_topic_filter_match_at(&c->excluded, i, p.topic, NULL) != 0;
         pthread_mutex_unlock(&c->mutex);
         if (!matches)
             return c->excluded.texts[i];
@@ -94,7 +96,7 @@ int krc_coverage_list(struct krc_coverage *c, const krc_config *config,
     krc *handle = NULL;
     int rc = open_for_listing(&handle, config, error);
     for (size_t i = 0; rc >= 0 && krc_source_partition(handle, i, &p); i++)
-        if (krc_covers(c, p.topic, p.is_internal))
+        if ((rc = krc_covers(c, p.topic, p.is_internal, error)) > 0)
             rc = add_covered(found, &p, error);
     if (rc >= 0) {
         snprintf(found->cluster_id, sizeof found->cluster_id, "%s", krc_cluster_name(handle));
@@ -120,7 +122,7 @@ static bool selects_any(struct krc_coverage *c, size_t i,
     pthread_mutex_lock(&c->mutex);
     for (size_t k = 0; !result && k < found->count; k++)
         result = found->list[k].partition == 0 &&
-                 krc_topic_filter_matches_at(&c->included, i, found->list[k].topic);
+                 krc_topic_filter_match_at(&c->included, i, found->list[k].topic, NULL) != 0;
     pthread_mutex_unlock(&c->mutex);
     return result;
 }
@@ -136,7 +138,8 @@ int krc_coverage_check(struct krc_coverage *c, const struct krc_covered_partitio
     for (size_t i = 0; i < c->included.count; i++) {
         const char *text = c->included.texts[i];
         bool is_name = c->included.patterns[i] == NULL;
-        if (selects_any(c, i, found) || (is_name ? !krc_covers(c, text, false) : may_come))
+        if (selects_any(c, i, found) ||
+            (is_name ? krc_covers(c, text, false, NULL) == 0 : may_come))
             continue;
         if (rc < 0 && found->count == 0)
             krc_findings_add_error(findings, error);

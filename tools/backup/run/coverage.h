@@ -23,8 +23,10 @@ int krc_coverage_open(struct krc_coverage *coverage, const krc_config *config,
                       const krc_options *options, krc_error *error) KRC_MUST_USE;
 void krc_coverage_close(struct krc_coverage *coverage);
 
-/* Whether the backup saves this topic.  Any thread may call it. */
-bool krc_covers(struct krc_coverage *coverage, const char *topic, bool is_internal);
+/* Returns 1 if the backup saves this topic; else 0, or the error of krc_pattern_match.  Any thread
+ * may call it. */
+int krc_covers(struct krc_coverage *coverage, const char *topic, bool is_internal,
+               krc_error *error) KRC_MUST_USE;
 
 /* The cluster's partitions that a backup saves.  A zeroed struct is empty. */
 struct krc_covered_partitions {

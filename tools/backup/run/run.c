@@ -37,18 +37,25 @@ struct backup_run {
     struct krc_confirmation confirmed;
     int64_t earlier_records, records; /* of the rounds before; of this one */
     bool has_failure;                 /* of this round, among the findings */
+    atomic_bool has_failed_match;
 };
 
 /* ---- What a round reports -------------------------------------------------------------------- */
 
-static bool wants_partition(void *arg, const struct krc_partition *p)
-{
-    return krc_covers(&((struct backup_run *)arg)->coverage, p->topic, p->is_internal);
-}
-
+/* If the match of a new topic fails, the run fails in the end, but still saves the other topics. */
 static bool covers_topic(void *arg, const char *topic, bool is_internal)
 {
-    return krc_covers(&((struct backup_run *)arg)->coverage, topic, is_internal);
+    struct backup_run *run = arg;
+    krc_error error;
+    int rc = krc_covers(&run->coverage, topic, is_internal, &error);
+    if (rc < 0 && !atomic_exchange(&run->has_failed_match, true))
+        krc_findings_add_error(run->outcome.findings, &error);
+    return rc > 0;
+}
+
+static bool wants_partition(void *arg, const struct krc_partition *p)
+{
+    return covers_topic(arg, p->topic, p->is_internal);
 }
 
 static int continues_history(void *arg, const struct krc_history_end *end, krc_error *error)

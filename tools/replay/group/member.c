@@ -212,6 +212,7 @@ int krc_job_follow_group(struct krc_replay_job *job, krc_error *error)
     struct krc_membership *member = job->client->cluster.member;
     krc_member_polled(member);
     KRC_TRY(krc_predecessor_store(job->run, error));
+    KRC_TRY(krc_member_check_patterns(member, error));
     if (member->state == KRC_MEMBER_REFUSED)
         return krc_member_explain(member, error);
     if (member->changes == job->seen_member_changes && !krc_job_retakes(job))

@@ -151,6 +151,21 @@ START_TEST(a_member_notes_an_unmatched_pattern_before_it_catches_up)
 }
 END_TEST
 
+START_TEST(a_pattern_that_hits_a_limit_fails_each_poll)
+{
+    const char *too_deep = "^(?=(?=(?=(?=(?=(?=(?=(?=t))))))))";
+    krc_batch *batch;
+    use_classic_protocol(_i == 1);
+    open_consumer();
+    OK(_i < 2 ? krc_join(handle, &too_deep, 1, &error)
+              : krc_subscribe(handle, too_deep, KRC_EARLIEST, KRC_NO_END, &error));
+    for (int i = 0; i < 2; i++) {
+        ck_assert_int_eq(krc_poll(handle, 3000, &batch), KRC_E_INVALID);
+        check_says(krc_last_error(handle)->message, "cannot tell whether the regular expression");
+    }
+}
+END_TEST
+
 START_TEST(a_later_catching_up_gives_up_on_silent_brokers)
 {
     enum { MUTE, WITHOUT_LOOKUPS, REFUSING };
@@ -525,6 +540,7 @@ int main(void)
     tcase_add_test(tc, catching_up_after_a_loss_finds_the_current_ends);
     tcase_add_test(tc, partitions_that_a_new_topic_lacks_do_not_count);
     tcase_add_loop_test(tc, a_member_notes_an_unmatched_pattern_before_it_catches_up, 0, 4);
+    tcase_add_loop_test(tc, a_pattern_that_hits_a_limit_fails_each_poll, 0, 3);
     tcase_add_loop_test(tc, a_later_catching_up_gives_up_on_silent_brokers, 0, 3);
     tcase_add_test(tc, a_busy_topic_is_caught_up_with_at_the_ends_first_seen);
     tcase_add_loop_test(tc, paused_and_failed_partitions_are_not_awaited, 0, 3);
