@@ -1,9 +1,11 @@
 /* Prints arbitrary bytes as text, as Java decodes them. */
 #include "internal_topics/records.h"
 
-/* Returns the length of the UTF-8 sequence at `p`.  For an invalid sequence, returns the length of
- * its valid prefix. */
-static size_t utf8_length(const uint8_t *p, size_t left, bool *valid)
+#include "util/utf8_check.h"
+
+/* Returns how many bytes of an invalid sequence become one U+FFFD: those that a valid sequence could
+ * begin with, but at least one. */
+static size_t invalid_length(const uint8_t *p, size_t left)
 {
     uint8_t lead = *p, low = 0x80, high = 0xbf;
     size_t more = lead < 0xc2 || lead > 0xf4 ? 0 : lead < 0xe0 ? 1 : lead < 0xf0 ? 2 : 3;
@@ -20,18 +22,18 @@ static size_t utf8_length(const uint8_t *p, size_t left, bool *valid)
         low = 0x80;
         high = 0xbf;
     }
-    *valid = lead < 0x80 || (more > 0 && n == more + 1);
     return n;
 }
 
 void krc_text_print(FILE *out, struct krc_bytes text)
 {
-    bool valid;
-    for (size_t i = 0, n; i < text.len; i += n) {
-        n = utf8_length(text.data + i, text.len - i, &valid);
-        if (valid)
-            fwrite(text.data + i, 1, n, out);
-        else
+    while (text.len > 0) {
+        size_t len = krc_utf8_prefix(text);
+        fwrite(text.data, 1, len, out);
+        if (len < text.len) {
             fputs("\xef\xbf\xbd", out);
+            len += invalid_length(text.data + len, text.len - len);
+        }
+        text = (struct krc_bytes){text.data + len, text.len - len};
     }
 }

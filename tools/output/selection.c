@@ -14,8 +14,8 @@
 #include "base/metrics/stats.h"
 #include "consumer/config/config.h"
 #include "output/conditions.h"
-#include "output/decode/lanes.h"
 #include "output/decode/sightings.h"
+#include "util/lanes.h"
 
 #define PROPERTY_NAME "record.filter"
 

@@ -5,39 +5,43 @@
 
 #include <inttypes.h>
 #include <string.h>
-#ifdef __SSE2__
-#include <emmintrin.h>
-#endif
 
 #include "base/base64.h"
 #include "base/bytes.h"
 #include "base/printable.h"
 #include "base/text.h"
 #include "base/utf8.h"
+#include "util/lanes.h"
+#include "util/utf8_check.h"
 
 /* ---- To a buffer ---------------------------------------------------------------------------- */
 
-/* Sets the top bit of each of eight bytes that is a control character, '"', '\', or not ASCII.
- * The subtraction borrows from higher bytes, so only the lowest set bit is reliable. */
-static uint64_t specials(uint64_t v)
+/*
+ * The functions that copy a text stop before a byte that is not ASCII, unless `is_utf8` says that the
+ * text has been validated.  So ASCII takes one pass, and binary data is given up early.
+ */
+
+/* Sets the top bit of each of eight bytes that is a control character, '"' or '\'.  The subtraction
+ * borrows from higher bytes, so only the lowest set bit is reliable. */
+static inline uint64_t specials(uint64_t v, bool is_utf8)
 {
     const uint64_t ones = 0x0101010101010101u, highs = 0x8080808080808080u;
     uint64_t quote = v ^ ones * '"', slash = v ^ ones * '\\';
     uint64_t control = (v - ones * 0x20) & ~v;
     quote = (quote - ones) & ~quote;
     slash = (slash - ones) & ~slash;
-    return (v | control | quote | slash) & highs;
+    return ((is_utf8 ? 0 : v) | control | quote | slash) & highs;
 }
 
 /* How many of the eight bytes at `p` precede the first special one. */
-static size_t plain_bytes(const uint8_t *p)
+static inline size_t plain_bytes(const uint8_t *p, bool is_utf8)
 {
     uint64_t v;
     memcpy(&v, p, sizeof v);
 #if __BYTE_ORDER__ == __ORDER_BIG_ENDIAN__
     v = __builtin_bswap64(v);
 #endif
-    uint64_t found = specials(v);
+    uint64_t found = specials(v, is_utf8);
     return found == 0 ? 8 : (size_t)__builtin_ctzll(found) / 8;
 }
 
@@ -57,130 +61,107 @@ static uint8_t *put_control(uint8_t *out, uint8_t c)
     return out;
 }
 
-enum { ESCAPED_MAX = 6, WORD = 8 };
+enum { ESCAPED_MAX = 6, WORD = 8, SLACK = 2 * KRC_LANES };
 
-/* Writes one character from `*p`, escaped; NULL: not valid UTF-8. */
-static inline uint8_t *put_character(uint8_t *out, const uint8_t **p, const uint8_t *end)
+static inline uint8_t *put_byte(uint8_t *out, uint8_t c)
 {
-    uint8_t c = **p;
-    if (c < 0x80) {
-        ++*p;
-        if (c < 0x20)
-            return put_control(out, c);
-        *out = '\\';
-        out += c == '"' || c == '\\';
-        *out++ = c;
-        return out;
-    }
-    size_t n = krc_utf8_sequence(*p, (size_t)(end - *p));
-    if (n == 0)
-        return NULL;
-    memcpy(out, *p, n);
-    *p += n;
-    return out + n;
+    if (c < 0x20)
+        return put_control(out, c);
+    *out = '\\';
+    out += c == '"' || c == '\\';
+    *out++ = c;
+    return out;
 }
 
-#ifdef __SSE2__
-
-enum { BLOCK = 16, SLACK = 2 * BLOCK };
-
-/* A bit for each special byte of the 16 at `p`; the signed comparison also finds bytes above
- * 0x7f. */
-static unsigned block_specials(const uint8_t *p)
+/* A bit for each special byte of the 16 at `p`.  A signed comparison also finds those above 0x7f. */
+static inline unsigned block_specials(const uint8_t *p, bool is_utf8)
 {
-    __m128i v = _mm_loadu_si128((const __m128i *)(const void *)p);
-    __m128i found = _mm_cmplt_epi8(v, _mm_set1_epi8(0x20));
-    found = _mm_or_si128(found, _mm_cmpeq_epi8(v, _mm_set1_epi8('"')));
-    found = _mm_or_si128(found, _mm_cmpeq_epi8(v, _mm_set1_epi8('\\')));
-    return (unsigned)_mm_movemask_epi8(found);
+    krc_byte_lanes v = krc_lanes_at(p);
+    return krc_bits_of((krc_byte_lanes)((is_utf8 ? v <= 0x1f : (krc_signed_lanes)v < 0x20) |
+                                        (v == '"') | (v == '\\')));
 }
 
 /*
- * Copies blocks whose only special bytes are quotes and backslashes, as in JSON within JSON.  Each
- * piece is copied as a whole block, whose excess bytes are overwritten later.
+ * Copies blocks up to a special byte other than a quote or a backslash, which are frequent in JSON
+ * within JSON.  Each piece is copied as a whole block, whose excess bytes are overwritten later.
  */
-static uint8_t *put_blocks(uint8_t *out, const uint8_t **from, const uint8_t *end)
+__attribute__((always_inline)) static inline uint8_t *put_blocks(uint8_t *out, const uint8_t **from,
+                                                                 const uint8_t *end, bool is_utf8)
 {
     const uint8_t *p = *from;
-    for (; end - p >= 2 * BLOCK; p += BLOCK) {
-        uint8_t *start = out;
+    for (; end - p >= SLACK; p += KRC_LANES) {
         int at = 0;
-        for (unsigned found = block_specials(p); found != 0; found &= found - 1) {
+        for (unsigned found = block_specials(p, is_utf8); found != 0; found &= found - 1) {
             int next = __builtin_ctz(found);
-            if (p[next] != '"' && p[next] != '\\') {
-                *from = p;
-                return start;
-            }
-            memcpy(out, p + at, BLOCK);
+            memcpy(out, p + at, KRC_LANES);
             out += next - at;
+            if (p[next] != '"' && p[next] != '\\') {
+                *from = p + next;
+                return out;
+            }
             *out++ = '\\';
             at = next;
         }
-        memcpy(out, p + at, BLOCK);
-        out += BLOCK - at;
+        memcpy(out, p + at, KRC_LANES);
+        out += KRC_LANES - at;
     }
     *from = p;
     return out;
 }
 
-#else
-
-enum { SLACK = WORD };
-
-static uint8_t *put_blocks(uint8_t *out, const uint8_t **from, const uint8_t *end)
+/* Writes a text, escaped, into room for the worst case, and advances `*from`.  Copies whole words
+ * before it checks them. */
+__attribute__((always_inline)) static inline uint8_t *put_text(uint8_t *out, const uint8_t **from,
+                                                               const uint8_t *end, bool is_utf8)
 {
-    (void)from;
-    (void)end;
-    return out;
-}
-
-#endif
-
-/* Writes a text, escaped, into room for the worst case; NULL: not valid UTF-8. Copies whole
- * words before it checks them. */
-static uint8_t *put_characters(uint8_t *out, const uint8_t *p, const uint8_t *end)
-{
-    out = put_blocks(out, &p, end);
-    while (end - p >= WORD) {
+    const uint8_t *p = *from;
+    for (;; out = put_control(out, *p++)) {
+        out = put_blocks(out, &p, end, is_utf8);
+        if (end - p < SLACK || *p >= 0x20)
+            break;
+    }
+    while (end - p >= WORD && (is_utf8 || *p < 0x80)) {
         memcpy(out, p, WORD);
-        size_t n = plain_bytes(p);
+        size_t n = plain_bytes(p, is_utf8);
         out += n;
         p += n;
-        if (n < WORD && (out = put_character(out, &p, end)) == NULL)
-            return NULL;
+        if (n < WORD && *p < 0x80)
+            out = put_byte(out, *p++);
     }
-    while (p < end)
-        if ((out = put_character(out, &p, end)) == NULL)
-            return NULL;
+    while (p < end && (is_utf8 || *p < 0x80))
+        out = put_byte(out, *p++);
+    *from = p;
     return out;
 }
 
 /* A long text is escaped in pieces, so that worst-case space is reserved for only one piece at a
  * time. */
-int krc_json_quote(struct krc_buffer *buffer, struct krc_bytes text, krc_error *error)
+__attribute__((always_inline)) static inline int append_text(struct krc_buffer *buffer,
+                                                             const uint8_t **p, const uint8_t *end,
+                                                             bool is_utf8, krc_error *error)
 {
     enum { PIECE = 64 << 10 };
+    for (const uint8_t *stop = *p; *p == stop && stop < end;) {
+        stop = end - stop > PIECE ? stop + PIECE : end;
+        size_t room = (size_t)(stop - *p) * ESCAPED_MAX + SLACK;
+        KRC_TRY(krc_buffer_reserve(buffer, buffer->len + room, error));
+        buffer->len =
+            (size_t)(put_text(buffer->data + buffer->len, p, stop, is_utf8) - buffer->data);
+    }
+    return KRC_OK;
+}
+
+int krc_json_quote(struct krc_buffer *buffer, struct krc_bytes text, krc_error *error)
+{
     size_t before = buffer->len;
     const uint8_t *p = text.data, *end = p + text.len;
     KRC_TRY(krc_buffer_append(buffer, "\"", 1, error));
-    while (p < end) {
-        const uint8_t *stop = end - p > PIECE ? p + PIECE : end;
-        while (stop < end && stop > p && (*stop & 0xc0) == 0x80)
-            stop--; /* do not split a UTF-8 character */
-        if (stop == p)
-            break; /* continuation bytes only: not UTF-8 */
-        size_t room = (size_t)(stop - p) * ESCAPED_MAX + SLACK;
-        KRC_TRY(krc_buffer_reserve(buffer, buffer->len + room, error));
-        uint8_t *out = put_characters(buffer->data + buffer->len, p, stop);
-        if (out == NULL)
-            break;
-        buffer->len = (size_t)(out - buffer->data);
-        p = stop;
-    }
-    if (p < end) {
+    KRC_TRY(append_text(buffer, &p, end, false, error));
+    if (p < end && !krc_is_utf8_text((struct krc_bytes){p, (size_t)(end - p)})) {
         buffer->len = before;
         return 0;
     }
+    KRC_TRY(append_text(buffer, &p, end, true, error));
     KRC_TRY(krc_buffer_append(buffer, "\"", 1, error));
     return 1;
 }

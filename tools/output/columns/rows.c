@@ -11,6 +11,7 @@
 #include "base/timestamp_type.h"
 #include "output/columns/scalar.h"
 #include "output/schema/holding.h"
+#include "util/utf8_check.h"
 
 /* A column of keys is followed by that of values, as in enum krc_record_field. */
 enum {

@@ -6,27 +6,10 @@
 #include "output/columns/scalar.h"
 
 #include "base/bytes.h"
-#include "base/utf8.h"
 #include "output/decode/decoding.h"
+#include "util/utf8_check.h"
 
 enum { WIDE = 16 }; /* the bytes of a decimal or a UUID */
-
-size_t krc_utf8_prefix(struct krc_bytes text)
-{
-    size_t at = 0;
-    while (at < text.len % 8 && text.data[at] < 0x80)
-        at++;
-    for (size_t n = 1; n > 0 && at < text.len; at += n) {
-        uint64_t word = UINT64_MAX;
-        if (text.len - at >= sizeof word)
-            memcpy(&word, text.data + at, sizeof word);
-        if ((word & UINT64_C(0x8080808080808080)) == 0)
-            n = sizeof word;
-        else
-            n = text.data[at] < 0x80 ? 1 : krc_utf8_sequence(text.data + at, text.len - at);
-    }
-    return at;
-}
 
 static bool to_ticks(const struct krc_value *value, int scale, int64_t *ticks)
 {
@@ -185,7 +168,7 @@ static bool to_bytes(const struct krc_value *value, const struct krc_type *type,
         return type->kind == KRC_TYPE_UUID || type->kind == KRC_TYPE_BYTES;
     return value->type >= KRC_VALUE_STRING && value->type <= KRC_VALUE_BYTES &&
            (type->kind == KRC_TYPE_BYTES ||
-            (type->kind == KRC_TYPE_STRING && krc_utf8_prefix(*bytes) == bytes->len));
+            (type->kind == KRC_TYPE_STRING && krc_is_utf8_text(*bytes)));
 }
 
 static int64_t thousands_of(int64_t ticks)

@@ -10,6 +10,7 @@
 
 #include "base/utf8.h"
 #include "output/columns/scalar.h"
+#include "util/utf8_check.h"
 
 #define UNFIT "the data does not fit the type of the column"
 #define NOT_TEXT "a string is not valid UTF-8"

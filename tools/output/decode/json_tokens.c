@@ -8,8 +8,8 @@
 #include <stdlib.h>
 
 #include "base/utf8.h"
-#include "output/decode/lanes.h"
 #include "output/decode/reals.h"
+#include "util/lanes.h"
 
 enum { NUMBER_DIGITS_MAX = 990, MANTISSA_DIGITS = 19 };
 

@@ -1,8 +1,8 @@
 /*
  * Compares 16 bytes at once, with the vectors of any processor.
  */
-#ifndef KRC_OUTPUT_DECODE_LANES_H
-#define KRC_OUTPUT_DECODE_LANES_H
+#ifndef KRC_UTIL_LANES_H
+#define KRC_UTIL_LANES_H
 
 #include <stdint.h>
 #include <string.h>
@@ -13,6 +13,7 @@
 enum { KRC_LANES = 16 };
 
 typedef uint8_t __attribute__((vector_size(KRC_LANES))) krc_byte_lanes;
+typedef int8_t __attribute__((vector_size(KRC_LANES))) krc_signed_lanes;
 
 static inline krc_byte_lanes krc_lanes_at(const uint8_t *at)
 {
