@@ -282,18 +282,12 @@ bool krc_json_to_real(const struct krc_json_number *n, bool is_float, double *re
 bool krc_json_is_kept(const struct krc_json_number *n, double real)
 {
     const uint64_t least_of_17 = UINT64_C(10000000000000000);
-    char text[40];
-    uint64_t printed = 0;
     if (n->count > MANTISSA_DIGITS &&
         !to_magnitude((struct krc_json_number){.digits = n->digits}, &(uint64_t){0}))
         return false;
-    if (n->mantissa < UINT64_C(1) << 52)
-        return true;
-    snprintf(text, sizeof text, "%.*e", n->mantissa < least_of_17 ? 15 : 16, real);
-    for (const char *c = text; *c != 'e' && *c != '\0'; c++)
-        if (*c >= '0' && *c <= '9')
-            printed = printed * 10 + (uint64_t)(*c - '0');
-    return printed == n->mantissa;
+    return n->mantissa < UINT64_C(1) << 52 ||
+           (isfinite(real) &&
+            n->mantissa == krc_first_digits(real, n->mantissa < least_of_17 ? 16 : 17));
 }
 
 bool krc_json_to_decimal(const struct krc_json_number *number, uint8_t room[KRC_DECIMAL_BYTES_MAX],

@@ -200,43 +200,70 @@ static inline uint64_t without_last_digits(uint64_t number, int count)
     return number;
 }
 
+/* A scaled number, rounded to a precision. */
+struct rounding {
+    struct rounded_real result;
+    int64_t down, up; /* the distances to its two neighbours with that precision */
+    bool is_up;
+};
+
+static inline struct rounding round_scaled(const struct scaled_real *s,
+                                           const struct real_format *format, int precision)
+{
+    int count = format->most_digits + (s->whole >= small_power_of_ten(format->most_digits));
+    int dropped = count - precision;
+    uint64_t unit = small_power_of_ten(dropped), digits = without_last_digits(s->whole, dropped);
+    int64_t down = (int64_t)((s->whole - digits * unit) << FRACTION_BITS) + s->fraction;
+    int64_t up = (int64_t)(unit << FRACTION_BITS) - down;
+    bool is_up = up < down + (int64_t)(digits % 2); /* a tie goes to the even digit */
+    digits += is_up;
+    bool has_carry = digits == small_power_of_ten(precision);
+    return (struct rounding){
+        {has_carry ? digits / 10 : digits, dropped - s->power + has_carry, precision},
+        down,
+        up,
+        is_up};
+}
+
 static bool round_quickly(double number, const struct real_format *format, struct rounded_real *out)
 {
     const struct scaled_real s = scale_real(number, format);
-    int count = format->most_digits + (s.whole >= small_power_of_ten(format->most_digits));
     for (int precision = format->least_digits; precision <= format->most_digits; precision++) {
-        int dropped = count - precision;
-        uint64_t unit = small_power_of_ten(dropped), digits = without_last_digits(s.whole, dropped);
-        int64_t down = (int64_t)((s.whole - digits * unit) << FRACTION_BITS) + s.fraction;
-        int64_t up = (int64_t)(unit << FRACTION_BITS) - down;
-        bool rounds_up = up < down + (int64_t)(digits % 2); /* a tie goes to the even digit */
-        int64_t margin = rounds_up ? s.reach_above - up : s.reach_below - down;
-        if (llabs(margin) < s.doubt || (llabs(up - down) < s.doubt && up < s.reach_above + s.doubt))
+        const struct rounding r = round_scaled(&s, format, precision);
+        int64_t margin = r.is_up ? s.reach_above - r.up : s.reach_below - r.down;
+        if (llabs(margin) < s.doubt ||
+            (llabs(r.up - r.down) < s.doubt && r.up < s.reach_above + s.doubt))
             return false;
-        if (margin + s.wins_ties <= 0)
-            continue;
-        digits += rounds_up;
-        bool has_carry = digits == small_power_of_ten(precision);
-        *out = (struct rounded_real){has_carry ? digits / 10 : digits,
-                                     dropped - s.power + has_carry, precision};
-        return true;
+        if (margin + s.wins_ties > 0) {
+            *out = r.result;
+            return true;
+        }
     }
     return false;
 }
 
-static struct rounded_real round_with_printf(double number, const struct real_format *format)
+enum { PRINTED_SIZE = 48 };
+
+/* Reads the result of "%.*e". */
+static struct rounded_real parse_printed(const char *at, int precision)
 {
-    char text[48], *at = text;
-    struct rounded_real r = {.precision = format->least_digits - 1};
-    do
-        snprintf(text, sizeof text, "%.*e", r.precision++, number);
-    while (r.precision < format->most_digits &&
-           (format == &FLOATS ? strtof(text, NULL) : strtod(text, NULL)) != number);
+    struct rounded_real r = {.precision = precision};
     for (; *at != 'e'; at++)
         if (*at >= '0' && *at <= '9') /* the point depends on the application's locale */
             r.digits = r.digits * 10 + (uint64_t)(*at - '0');
-    r.exponent = (int)strtol(at + 1, NULL, 10) - (r.precision - 1);
+    r.exponent = (int)strtol(at + 1, NULL, 10) - (precision - 1);
     return r;
+}
+
+static struct rounded_real round_with_printf(double number, const struct real_format *format)
+{
+    char text[PRINTED_SIZE];
+    int precision = format->least_digits - 1;
+    do
+        snprintf(text, sizeof text, "%.*e", precision++, number);
+    while (precision < format->most_digits &&
+           (format == &FLOATS ? strtof(text, NULL) : strtod(text, NULL)) != number);
+    return parse_printed(text, precision);
 }
 
 /* The number is finite.  Its sign is dropped. */
@@ -248,6 +275,20 @@ static struct rounded_real round_real(double number, bool is_float)
     if (number == 0 || (number > format->least_normal && round_quickly(number, format, &rounded)))
         return rounded;
     return round_with_printf(number, format);
+}
+
+uint64_t krc_first_digits(double number, int count)
+{
+    char text[PRINTED_SIZE];
+    number = fabs(number);
+    if (number > DBL_MIN) {
+        const struct scaled_real s = scale_real(number, &DOUBLES);
+        const struct rounding r = round_scaled(&s, &DOUBLES, count);
+        if (llabs(r.up - r.down) >= s.doubt)
+            return r.result.digits;
+    }
+    snprintf(text, sizeof text, "%.*e", count - 1, number);
+    return parse_printed(text, count).digits;
 }
 
 /* ---- Text ------------------------------------------------------------------------------------ */

@@ -19,6 +19,9 @@ char *krc_put_real(char out[KRC_REAL_TEXT_SIZE], double number, bool is_float);
 /* Returns what a reader of JSON gets from that text: a DOUBLE, an INTEGER or a STRING. */
 struct krc_value krc_real_as_printed(double number, bool is_float);
 
+/* Rounds a finite number to `count` significant digits, from 15 to 17, and returns those digits. */
+uint64_t krc_first_digits(double number, int count);
+
 /* Returns the double that is nearest to `digits` * 10^`exponent`.  It may be infinite. */
 double krc_nearest_double(uint64_t digits, int64_t exponent);
 

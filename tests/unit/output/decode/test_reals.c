@@ -46,6 +46,17 @@ static void check_printing(double number, bool is_float)
         ck_abort_msg("%a is %s, and should be %s", number, ours, theirs);
 }
 
+static void check_first_digits(double number)
+{
+    for (int count = DBL_DIG; isfinite(number) && count <= DBL_DECIMAL_DIG; count++) {
+        char theirs[40];
+        snprintf(theirs, sizeof theirs, "%.*e", count - 1, fabs(number));
+        theirs[1] = theirs[0]; /* replaces the point */
+        if (krc_first_digits(number, count) != strtoull(theirs + 1, NULL, 10))
+            ck_abort_msg("the first digits of %a should be %s", number, theirs + 1);
+    }
+}
+
 union real_bits {
     uint64_t wide_bits;
     uint32_t narrow_bits;
@@ -59,6 +70,7 @@ static void check_with_neighbours(double number)
     for (unsigned i = 0; i < 3; i++) {
         float narrow = (union real_bits){.narrow_bits = b.narrow_bits + i - 1}.narrow;
         check_printing((union real_bits){a.wide_bits + i - 1}.wide, false);
+        check_first_digits((union real_bits){a.wide_bits + i - 1}.wide);
         check_printing(narrow, true);
         check_printing(-narrow, false);
     }
