@@ -34,6 +34,7 @@ $(BUILD)/tests/support.a: $(SUPPORT_OBJ)
 
 $(UNIT_BIN): ALL_LDFLAGS += $(if $(MARK_POINTS),,-Xlinker --wrap=_mark_point)
 
+$(BUILD)/tests/unit/cmd/test_times: $(BUILD)/cmd/common/times.o
 $(BUILD)/tests/unit/cmd/test_views: $(BUILD)/cmd/views/snapshot.o $(BUILD)/cmd/views/past.o
 
 # The saver's parts, compiled one by one for SQLite.

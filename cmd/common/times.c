@@ -7,6 +7,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/calendar.h"
 #include "cmd/common/library.h"
 
 #define DAY_MS 86400000
@@ -108,18 +109,35 @@ const char *cmd_parse_period(const char *text, int64_t *ms)
                : "use a whole number above 0 with s, min, h, d or w, such as 30d";
 }
 
+static void put_two_digits(char *out, unsigned number)
+{
+    out[0] = (char)('0' + number / 10);
+    out[1] = (char)('0' + number % 10);
+}
+
+/* It runs for each record of --csv, where gmtime_r and printf would take most of the time. */
 void cmd_format_datetime(int64_t ms, char text[40])
 {
-    int64_t part = ((ms % 1000) + 1000) % 1000;
-    time_t seconds = (time_t)((ms - part) / 1000);
-    struct tm tm;
-    if (gmtime_r(&seconds, &tm) == NULL || tm.tm_year > 9999 - 1900 || tm.tm_year < -1900) {
+    enum { DAYS_OF_YEAR_0 = 366, DAYS_OF_400_YEARS = 146097 };
+    int64_t day = ms / DAY_MS - (ms % DAY_MS < 0);
+    if (day < KRC_FIRST_DAY - DAYS_OF_YEAR_0 || day > KRC_LAST_DAY) {
         snprintf(text, 40, "%lld", (long long)ms);
         return;
     }
-    snprintf(text, 40, "%04d-%02u-%02uT%02u:%02u:%02u.%03uZ", (int16_t)(tm.tm_year + 1900),
-             (uint8_t)(tm.tm_mon + 1), (uint8_t)tm.tm_mday, (uint8_t)tm.tm_hour, (uint8_t)tm.tm_min,
-             (uint8_t)tm.tm_sec, (uint16_t)part);
+    /* The calendar begins with the year 1, and repeats after 400 years. */
+    int cycles = day < KRC_FIRST_DAY;
+    const struct krc_date date = krc_date_of((int)day + cycles * DAYS_OF_400_YEARS);
+    unsigned year = (unsigned)(date.year - cycles * 400), time = (unsigned)(ms - day * DAY_MS);
+    strcpy(text, "YYYY-MM-DDThh:mm:ss.fffZ");
+    put_two_digits(text, year / 100);
+    put_two_digits(text + 2, year % 100);
+    put_two_digits(text + 5, (unsigned)date.month);
+    put_two_digits(text + 8, (unsigned)date.day);
+    put_two_digits(text + 11, time / 3600000);
+    put_two_digits(text + 14, time / 60000 % 60);
+    put_two_digits(text + 17, time / 1000 % 60);
+    put_two_digits(text + 20, time / 10 % 100);
+    text[22] = (char)('0' + time % 10);
 }
 
 static int64_t read_clock(clockid_t clock)

@@ -101,26 +101,35 @@ static struct krc_bytes json_or_bytes(const struct krc_decoded_field *field, str
                                          : bytes;
 }
 
+/* Numbers and times need neither quotes nor a check. */
+static int add_csv_numbers(krc_text *text, int32_t partition, int64_t offset, const char *time,
+                           krc_error *error)
+{
+    KRC_TRY(krc_text_add(text, ",", 1, error));
+    KRC_TRY(krc_json_number(&text->bytes, partition, error));
+    KRC_TRY(krc_text_add(text, ",", 1, error));
+    KRC_TRY(krc_json_number(&text->bytes, offset, error));
+    KRC_TRY(krc_text_add(text, ",", 1, error));
+    return time != NULL ? krc_text_add(text, time, strlen(time), error) : KRC_OK;
+}
+
 int krc_text_add_csv(krc_text *text, const struct krc_batch_info *batch,
                      const struct krc_record *record, const char *time, krc_error *error)
 {
-    uint8_t partition[24], offset[24];
-    int changes = 0;
     if (text->columns.count > 0)
         return krc_csv_columns_add_row(&text->columns, &text->finder, time, &text->bytes, error);
     text->headers.len = 0;
     KRC_TRY(krc_json_headers(&text->headers, record, false, error));
     const struct krc_bytes fields[] = {
-        krc_bytes_of(batch->topic),
-        {partition, (size_t)(krc_put_decimal(partition, batch->partition) - partition)},
-        {offset, (size_t)(krc_put_decimal(offset, record->offset) - offset)},
-        time == NULL ? (struct krc_bytes){0} : krc_bytes_of(time),
         json_or_bytes(&text->decoded.key, record->key),
         json_or_bytes(&text->decoded.value, record->value),
         {text->headers.data, text->headers.len},
     };
+    int changes = krc_csv_field(&text->bytes, krc_bytes_of(batch->topic), error);
+    KRC_TRY(changes);
+    KRC_TRY(add_csv_numbers(text, batch->partition, record->offset, time, error));
     for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
-        KRC_TRY(krc_text_add(text, ",", i > 0, error));
+        KRC_TRY(krc_text_add(text, ",", 1, error));
         int change = krc_csv_field(&text->bytes, fields[i], error);
         KRC_TRY(change);
         changes |= change;

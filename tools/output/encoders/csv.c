@@ -4,24 +4,46 @@
 #include "output/encoders/csv.h"
 
 #include "base/base64.h"
-#include "base/utf8.h"
+#include "util/lanes.h"
+#include "util/utf8_check.h"
 
 #define BASE64_PREFIX "base64:"
 
-enum csv_form { CSV_BARE, CSV_QUOTED, CSV_BINARY };
+/* Semicolons and tabs are quoted, too: in many locales, spreadsheets split at them.  The argument is
+ * a byte, or lanes of bytes. */
+#define NEEDS_QUOTES(c) (((c) <= 0x1f) | ((c) == '"') | ((c) == ',') | ((c) == ';'))
 
-/* Semicolons and tabs are quoted, too: in many locales, spreadsheets split at them. */
-static enum csv_form csv_form_of(struct krc_bytes field)
+static bool needs_quotes(struct krc_bytes field)
 {
-    bool needs_quotes = field.len == 0;
-    for (size_t at = 0, len; at < field.len; at += len) {
-        uint8_t c = field.data[at];
-        len = c < 0x80 ? 1 : krc_utf8_sequence(field.data + at, field.len - at);
-        if (len == 0)
-            return CSV_BINARY;
-        needs_quotes |= c < ' ' || c == '"' || c == ',' || c == ';';
+    size_t at = 0;
+    for (; field.len - at >= KRC_LANES; at += KRC_LANES)
+        if (krc_bits_of((krc_byte_lanes)NEEDS_QUOTES(krc_lanes_at(field.data + at))) != 0)
+            return true;
+    for (; at < field.len; at++)
+        if (NEEDS_QUOTES(field.data[at]))
+            return true;
+    return field.len == 0;
+}
+
+/* Each piece between two quotes is copied as a whole block, whose excess is overwritten later. */
+static uint8_t *put_with_doubled_quotes(uint8_t *out, struct krc_bytes text)
+{
+    const uint8_t *p = text.data, *end = p + text.len;
+    for (; end - p >= (ptrdiff_t)2 * KRC_LANES; p += KRC_LANES) {
+        memcpy(out, p, KRC_LANES);
+        for (unsigned quotes = krc_bits_of((krc_byte_lanes)(krc_lanes_at(p) == '"')); quotes != 0;
+             quotes &= quotes - 1) {
+            int at = __builtin_ctz(quotes);
+            memcpy(++out + at, p + at, KRC_LANES);
+        }
+        out += KRC_LANES;
     }
-    return needs_quotes ? CSV_QUOTED : CSV_BARE;
+    for (; p < end; p++) {
+        *out = '"';
+        out += *p == '"';
+        *out++ = *p;
+    }
+    return out;
 }
 
 /* Skips up to `max` characters of a set, and returns how many. */
@@ -52,6 +74,8 @@ static bool is_decimal_literal(struct krc_bytes text)
 /* An import may trim the blanks before a formula. */
 static bool is_spreadsheet_formula(struct krc_bytes text)
 {
+    if (text.len == 0 || *text.data > '@') /* a letter or a bracket, as in most fields */
+        return false;
     skip_any_of(&text, " \n", SIZE_MAX);
     struct krc_bytes rest = text;
     return skip_any_of(&rest, "=+-@\t\r", 1) > 0 && !is_decimal_literal(text);
@@ -69,23 +93,21 @@ int krc_csv_field(struct krc_buffer *out, struct krc_bytes field, krc_error *err
 {
     if (field.data == NULL)
         return 0;
-    enum csv_form form = csv_form_of(field);
-    if (form == CSV_BINARY)
+    if (!krc_is_utf8_text(field))
         return append_binary_field(out, field, error);
-    bool is_formula = is_spreadsheet_formula(field);
+    bool is_formula = is_spreadsheet_formula(field), is_quoted = needs_quotes(field);
     KRC_TRY(krc_buffer_reserve(out, out->len + 2 * field.len + sizeof "\"'\"", error));
     uint8_t *end = out->data + out->len;
-    if (form == CSV_QUOTED)
+    if (is_quoted)
         *end++ = '"';
     if (is_formula)
         *end++ = '\'';
-    for (size_t i = 0; i < field.len; i++) {
-        if (field.data[i] == '"')
-            *end++ = '"';
-        *end++ = field.data[i];
-    }
-    if (form == CSV_QUOTED)
+    if (is_quoted) {
+        end = put_with_doubled_quotes(end, field);
         *end++ = '"';
+    } else {
+        end = (uint8_t *)memcpy(end, field.data, field.len) + field.len;
+    }
     out->len = (size_t)(end - out->data);
     return is_formula ? KRC_CSV_FORMULA : 0;
 }
