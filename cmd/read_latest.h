@@ -4,17 +4,18 @@
 #ifndef KRC_CMD_READ_LATEST_H
 #define KRC_CMD_READ_LATEST_H
 
-#include <krc.h>
+#include "base/index.h"
 
 struct read_kept {
     struct krc_record record; /* its bytes follow this struct */
     enum krc_timestamp_type timestamp_type;
     struct read_kept *older, *newer;
+    struct read_kept *same_hash; /* the next record whose key has the same hash */
 };
 
 /* The latest record of each key.  A zeroed struct is empty. */
 struct read_latest {
-    void *tree;
+    struct krc_index by_hash; /* its salt is also the seed of the hash */
     struct read_kept *oldest, *newest;
 };
 

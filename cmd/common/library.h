@@ -28,6 +28,7 @@
 #include "consumer/config/property_help.h"
 #include "scan/scan.h"
 #include "kafka/protocol/rights.h"
+#include "migrate/match/hash.h"
 #include "output/decode/decoder.h"
 #include "output/decode/iso_time.h"
 #include "output/formats.h"
