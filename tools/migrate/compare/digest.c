@@ -5,6 +5,7 @@
  */
 #include "migrate/compare/digest.h"
 
+#include "base/hash.h"
 #include "migrate/match/content.h"
 
 static uint64_t hash_field(const struct krc_digester *d, struct krc_bytes bytes)
@@ -18,13 +19,14 @@ static uint64_t hash_numbers(const uint64_t *numbers, size_t count)
                             0);
 }
 
+/* The seed makes the hashes of the fields unpredictable, so a quick mix is enough to join them. */
 static uint64_t hash_headers(const struct krc_digester *d, struct krc_bytes rest)
 {
     struct krc_header header;
     uint64_t hash = 0;
     while (krc_content_next_header(&d->options, &rest, &header))
-        hash = hash_numbers(
-            (uint64_t[]){hash, hash_field(d, header.key), hash_field(d, header.value)}, 3);
+        hash = krc_hash_mix(krc_hash_mix(hash, hash_field(d, header.key)),
+                            hash_field(d, header.value));
     return hash;
 }
 

@@ -7,24 +7,29 @@
 
 /* ---- Headers --------------------------------------------------------------------------------- */
 
+#define NAME(text) {(const uint8_t *)(text), sizeof(text) - 1}
+
 /* MirrorMaker 2 adds none. */
-static const char *const added_by_copiers[] = {
+static const struct krc_bytes added_by_copiers[] = {
     /* Redpanda Migrator: the defaults of provenance_header and offset_header */
-    "redpanda-migrator-provenance",
-    "redpanda-migrator-offset",
+    NAME("redpanda-migrator-provenance"),
+    NAME("redpanda-migrator-offset"),
     /* OSO's kafka-backup */
-    "x-original-offset",
-    "x-original-timestamp",
-    "x-source-cluster",
-    "x-source-partition",
+    NAME("x-original-offset"),
+    NAME("x-original-timestamp"),
+    NAME("x-source-cluster"),
+    NAME("x-source-partition"),
     /* Confluent Replicator, with provenance.header.enable */
-    "__replicator_id",
+    NAME("__replicator_id"),
 };
 
-static bool is_among(struct krc_bytes name, const char *const *names, size_t count)
+static bool is_ignored(const struct krc_migrate_options *options, struct krc_bytes name)
 {
-    for (size_t i = 0; i < count; i++)
-        if (krc_bytes_are(name, names[i]))
+    for (size_t i = 0; i < sizeof added_by_copiers / sizeof *added_by_copiers; i++)
+        if (name.len == added_by_copiers[i].len && krc_begins_with(name.data, added_by_copiers[i]))
+            return true;
+    for (size_t i = 0; i < options->ignored_header_count; i++)
+        if (krc_bytes_are(name, options->ignored_headers[i]))
             return true;
     return false;
 }
@@ -33,9 +38,7 @@ bool krc_content_next_header(const struct krc_migrate_options *options, struct k
                              struct krc_header *header)
 {
     while (!options->ignores_headers && krc_header_next(rest, header))
-        if (!is_among(header->key, options->ignored_headers, options->ignored_header_count) &&
-            !is_among(header->key, added_by_copiers,
-                      sizeof added_by_copiers / sizeof *added_by_copiers))
+        if (!is_ignored(options, header->key))
             return true;
     return false;
 }
