@@ -119,15 +119,22 @@ static void drop_block(struct krc_spool *spool)
     pthread_mutex_unlock(&s->mutex);
 }
 
-/* Writes `from` to a block of the file, or reads it into `to`. */
-static int transfer(const struct krc_scratch *s, uint32_t block, const uint8_t *from, uint8_t *to,
-                    krc_error *error)
+/* Bytes within one block. */
+struct block_part {
+    uint32_t block;
+    size_t begin, len;
+};
+
+/* Writes `from` to a part of the file, or reads that into `to`. */
+static int transfer(const struct krc_scratch *s, struct block_part part, const uint8_t *from,
+                    uint8_t *to, krc_error *error)
 {
-    for (size_t done = 0; done < KRC_SPOOL_BLOCK;) {
-        off_t at = (off_t)(block - s->memory_blocks) * KRC_SPOOL_BLOCK + (off_t)done;
+    for (size_t done = 0; done < part.len;) {
+        off_t at =
+            (off_t)(part.block - s->memory_blocks) * KRC_SPOOL_BLOCK + (off_t)(part.begin + done);
         errno = EIO; /* if the file ends early */
-        ssize_t n = from != NULL ? pwrite(s->fd, from + done, KRC_SPOOL_BLOCK - done, at)
-                                 : pread(s->fd, to + done, KRC_SPOOL_BLOCK - done, at);
+        ssize_t n = from != NULL ? pwrite(s->fd, from + done, part.len - done, at)
+                                 : pread(s->fd, to + done, part.len - done, at);
         if (n <= 0 && errno != EINTR)
             return krc_fail_errno(error, "cannot %s the scratch file in %s",
                                   from != NULL ? "write" : "read", s->directory);
@@ -136,13 +143,22 @@ static int transfer(const struct krc_scratch *s, uint32_t block, const uint8_t *
     return KRC_OK;
 }
 
+static int load(const struct krc_scratch *s, struct block_part part, uint8_t *to, krc_error *error)
+{
+    if (part.block >= s->memory_blocks)
+        return transfer(s, part, NULL, to, error);
+    memcpy(to, s->memory[part.block] + part.begin, part.len);
+    return KRC_OK;
+}
+
 static int store_tail(struct krc_spool *spool, krc_error *error)
 {
     struct krc_scratch *s = spool->scratch;
     KRC_TRY(add_block(spool, error));
+    const struct block_part part = {spool->last, .len = spool->tail.len};
     spool->tail.len = 0;
     if (spool->last >= s->memory_blocks)
-        return transfer(s, spool->last, spool->tail.data, NULL, error);
+        return transfer(s, part, spool->tail.data, NULL, error);
     uint8_t *unused = s->memory[spool->last];
     s->memory[spool->last] = spool->tail.data;
     spool->tail = (struct krc_buffer){unused, 0, unused != NULL ? KRC_SPOOL_BLOCK : 0};
@@ -166,9 +182,19 @@ int krc_spool_append(struct krc_spool *spool, const void *data, size_t len, krc_
     return KRC_OK;
 }
 
+int krc_spool_seal(struct krc_spool *spool, krc_error *error)
+{
+    if (spool->tail.len > 0) {
+        KRC_TRY(krc_buffer_reserve_within(&spool->tail, KRC_SPOOL_BLOCK, KRC_SPOOL_BLOCK, error));
+        spool->unused = (uint32_t)(KRC_SPOOL_BLOCK - spool->tail.len);
+        KRC_TRY(store_tail(spool, error));
+    }
+    krc_buffer_free(&spool->tail);
+    return KRC_OK;
+}
+
 int krc_spool_take(struct krc_spool *spool, struct krc_buffer *to, krc_error *error)
 {
-    const struct krc_scratch *s = spool->scratch;
     if (spool->blocks == 0) {
         bool has_tail = spool->tail.len > 0;
         KRC_TRY(krc_buffer_append(to, spool->tail.data, spool->tail.len, error));
@@ -176,10 +202,8 @@ int krc_spool_take(struct krc_spool *spool, struct krc_buffer *to, krc_error *er
         return has_tail;
     }
     KRC_TRY(krc_buffer_reserve(to, to->len + KRC_SPOOL_BLOCK, error));
-    if (spool->first < s->memory_blocks)
-        memcpy(to->data + to->len, s->memory[spool->first], KRC_SPOOL_BLOCK);
-    else
-        KRC_TRY(transfer(s, spool->first, NULL, to->data + to->len, error));
+    KRC_TRY(load(spool->scratch, (struct block_part){spool->first, .len = KRC_SPOOL_BLOCK},
+                 to->data + to->len, error));
     to->len += KRC_SPOOL_BLOCK;
     drop_block(spool);
     return 1;
@@ -198,19 +222,17 @@ static void seek_block(const struct krc_spool *spool, struct krc_spool_cursor *c
 int krc_spool_read(const struct krc_spool *spool, struct krc_spool_cursor *cursor, int64_t at,
                    uint8_t *to, size_t len, krc_error *error)
 {
-    const struct krc_scratch *s = spool->scratch;
     int64_t begin = at, end = krc_least(at + (int64_t)len, krc_spool_length(spool));
-    uint8_t from_file[KRC_SPOOL_BLOCK];
     for (int64_t n; at < end; at += n) {
-        const uint8_t *block = spool->tail.data;
-        if (at / KRC_SPOOL_BLOCK < spool->blocks) {
-            seek_block(spool, cursor, (uint32_t)(at / KRC_SPOOL_BLOCK));
-            block = cursor->block < s->memory_blocks ? s->memory[cursor->block] : from_file;
+        size_t skipped = (size_t)(at % KRC_SPOOL_BLOCK);
+        n = krc_least(end - at, KRC_SPOOL_BLOCK - (int64_t)skipped);
+        if (at / KRC_SPOOL_BLOCK == spool->blocks) {
+            memcpy(to + (at - begin), spool->tail.data + skipped, (size_t)n);
+            continue;
         }
-        if (block == from_file)
-            KRC_TRY(transfer(s, cursor->block, NULL, from_file, error));
-        n = krc_least(end - at, KRC_SPOOL_BLOCK - at % KRC_SPOOL_BLOCK);
-        memcpy(to + (at - begin), block + at % KRC_SPOOL_BLOCK, (size_t)n);
+        seek_block(spool, cursor, (uint32_t)(at / KRC_SPOOL_BLOCK));
+        KRC_TRY(load(spool->scratch, (struct block_part){cursor->block, skipped, (size_t)n},
+                     to + (at - begin), error));
     }
     return (int)(at - begin);
 }
@@ -220,4 +242,5 @@ void krc_spool_clear(struct krc_spool *spool)
     while (spool->blocks > 0)
         drop_block(spool);
     krc_buffer_free(&spool->tail);
+    spool->unused = 0;
 }

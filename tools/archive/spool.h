@@ -29,16 +29,20 @@ enum { KRC_SPOOL_BLOCK = 16 << 10 };
 struct krc_spool {
     struct krc_scratch *scratch;
     uint32_t first, last, blocks;
+    uint32_t unused;        /* bytes of the last block, if the spool is sealed */
     struct krc_buffer tail; /* the bytes after the last full block */
 };
 
 static inline int64_t krc_spool_length(const struct krc_spool *spool)
 {
-    return (int64_t)spool->blocks * KRC_SPOOL_BLOCK + (int64_t)spool->tail.len;
+    return (int64_t)spool->blocks * KRC_SPOOL_BLOCK - spool->unused + (int64_t)spool->tail.len;
 }
 
 int krc_spool_append(struct krc_spool *spool, const void *data, size_t len,
                      krc_error *error) KRC_MUST_USE;
+
+/* Gives up the spool's own memory.  Afterwards, only krc_spool_read and krc_spool_clear are allowed. */
+int krc_spool_seal(struct krc_spool *spool, krc_error *error) KRC_MUST_USE;
 
 /* Moves the oldest bytes, at most a block, to the end of `to`.  1: done; 0: the spool is empty. */
 int krc_spool_take(struct krc_spool *spool, struct krc_buffer *to, krc_error *error) KRC_MUST_USE;

@@ -2,7 +2,7 @@
 #ifndef KRC_ARCHIVE_READING_LINE_READER_H
 #define KRC_ARCHIVE_READING_LINE_READER_H
 
-#include "base/error.h"
+#include "archive/spool.h"
 
 enum { KRC_LINE_BYTES_MAX = 1 << 30 };
 
@@ -21,6 +21,17 @@ void krc_line_reader_close(struct krc_line_reader *reader);
  * KRC_E_CORRUPT: compressed data is damaged or truncated.
  */
 int krc_line_reader_next(struct krc_line_reader *reader, struct krc_bytes *line,
+                         krc_error *error) KRC_MUST_USE;
+
+/* A merge parks readers while it has more than this many others. */
+enum { KRC_UNPARKED_READERS_MAX = 64 };
+
+/*
+ * Moves the rest of the text into scratch space, and frees the decompressor and the large buffers.
+ * The reader then returns the same lines and the same KRC_E_CORRUPT, but no longer calls its input.
+ * `*scratch` is created if it is NULL; free it after its readers.  After an error, only close the reader.
+ */
+int krc_line_reader_park(struct krc_line_reader *reader, struct krc_scratch **scratch,
                          krc_error *error) KRC_MUST_USE;
 
 #endif

@@ -1,16 +1,12 @@
 /*
  * Merges the records of several files of JSON lines in offset order.
  *
- * A file is begun when the merge reaches its first offset.  If very many overlap, those that are needed
- * last are closed, and later read again up to their line.
+ * A file is begun when the merge reaches its first offset.  If very many overlap, the readers that are
+ * needed last are parked, so each file is read and decompressed only once.
  */
 #include "archive/reading/merge.h"
 
-#include "archive/reading/line_reader.h"
 #include "base/bytes.h"
-#include "base/vec.h"
-
-enum { OPEN_FILES_MAX = 64 };
 
 struct krc_merged_file {
     struct krc_merge *merge;
@@ -19,10 +15,17 @@ struct krc_merged_file {
     int64_t taken;  /* lines before that record */
     bool has_record;
     struct krc_json_record parsed;
-    struct krc_line_reader *reader; /* NULL: it is not open */
+    struct krc_line_reader *reader; /* NULL: it is not open yet */
     int64_t at;                     /* the reader's next byte */
+    bool has_failed_input;          /* a parked reader returns that error later */
     bool is_unreadable;             /* the error is about its bytes, and names the file */
 };
+
+static int by_next_offset(const void *left, const void *right)
+{
+    const struct krc_merged_file *a = left, *b = right;
+    return krc_order_int64(&a->offset, &b->offset);
+}
 
 static size_t index_of_file(const struct krc_merged_file *f)
 {
@@ -36,31 +39,40 @@ static int read_proven(void *file, uint8_t *to, size_t len, krc_error *error)
     int rc = krc_check_interrupt(f->merge->bytes.interrupt, "reading an archive", error);
     if (rc >= 0)
         rc = krc_checked_read(&f->merge->bytes, index_of_file(f), f->at, to, len, error);
-    f->is_unreadable = rc < 0;
+    f->has_failed_input = rc < 0;
     f->at += (int64_t)len;
     return rc < 0 ? rc : (int)len;
 }
 
-static void suspend_file(struct krc_merged_file *f)
+static void release_input(struct krc_merge *m, const struct krc_merged_file *f)
 {
-    f->merge->open -= f->reader != NULL;
-    krc_line_reader_close(f->reader);
-    krc_json_record_free(&f->parsed);
-    f->reader = NULL;
-    f->has_record = false;
+    for (size_t i = 0; i < m->unparked_count; i++)
+        if (m->unparked[i] == f)
+            m->unparked[i] = m->unparked[--m->unparked_count];
+    krc_checked_leave(&m->bytes, index_of_file(f));
 }
 
-static int resume_file(struct krc_merged_file *f, krc_error *error)
+static int make_room_for_reader(struct krc_merge *m, krc_error *error)
 {
-    struct krc_merge *m = f->merge;
-    struct krc_bytes line;
-    for (size_t i = 0; m->open >= OPEN_FILES_MAX; i++)
-        suspend_file(m->files[i]);
-    f->at = 0;
-    int rc = krc_line_reader_open(&f->reader, read_proven, f, error);
-    m->open += f->reader != NULL;
-    for (int64_t i = 0; rc >= 0 && i < f->taken; i++)
-        rc = krc_line_reader_next(f->reader, &line, error);
+    if (m->unparked_count < KRC_UNPARKED_READERS_MAX)
+        return KRC_OK;
+    struct krc_merged_file *last = m->unparked[0];
+    for (size_t i = 1; i < m->unparked_count; i++)
+        last = m->unparked[i]->offset > last->offset ? m->unparked[i] : last;
+    KRC_TRY(krc_line_reader_park(last->reader, &m->scratch, error));
+    release_input(m, last);
+    return KRC_OK;
+}
+
+static int read_line(struct krc_merged_file *f, struct krc_bytes *line, krc_error *error)
+{
+    int rc = KRC_OK;
+    if (f->reader == NULL) {
+        f->merge->unparked[f->merge->unparked_count++] = f;
+        rc = krc_line_reader_open(&f->reader, read_proven, f, error);
+    }
+    rc = rc < 0 ? rc : krc_line_reader_next(f->reader, line, error);
+    f->is_unreadable = rc < 0 && f->has_failed_input;
     return rc;
 }
 
@@ -76,15 +88,27 @@ static int check_line(const struct krc_merged_file *f, krc_error *error)
                     (long long)offset, f->parsed.topic, (int)f->parsed.partition);
 }
 
+/*
+ * Whether the current line needs no parsing, because so many lines follow it that its offset is before
+ * the extent.  The first line is always parsed: it shows whether offsets may repeat, as in Kafka 0.7.
+ */
+static bool is_surely_before_extent(const struct krc_merged_file *f)
+{
+    const struct krc_stored_file *row = &f->extent->file->row;
+    return f->offset < f->extent->from && f->parsed.timestamp_type != KRC_NO_TIMESTAMP &&
+           row->checksum.is_known && row->last_offset >= 0 && f->taken < row->records &&
+           row->last_offset - (row->records - 1 - f->taken) < f->extent->from;
+}
+
 /* 1: the file has another record in its extent. */
 static int parse_next_line(struct krc_merged_file *f, krc_error *error)
 {
     const struct krc_manifest_file *file = f->extent->file;
     struct krc_bytes line;
     int rc;
-    if (f->reader == NULL)
-        KRC_TRY(resume_file(f, error));
-    for (; (rc = krc_line_reader_next(f->reader, &line, error)) == 1; f->taken++) {
+    for (; (rc = read_line(f, &line, error)) == 1; f->taken++) {
+        if (is_surely_before_extent(f))
+            continue;
         KRC_TRY(krc_json_record_parse(&f->parsed, line, file->manifest->settings.is_base64, error));
         KRC_TRY(check_line(f, error));
         f->offset = f->parsed.record.offset;
@@ -98,57 +122,57 @@ static int parse_next_line(struct krc_merged_file *f, krc_error *error)
     return rc;
 }
 
-static void end_last_file(struct krc_merge *m)
+static void close_file(struct krc_merged_file *f)
 {
-    struct krc_merged_file *f = m->files[--m->count];
-    suspend_file(f);
-    krc_checked_leave(&m->bytes, index_of_file(f));
+    krc_line_reader_close(f->reader);
+    krc_json_record_free(&f->parsed);
     free(f);
 }
 
 /* A file that is too short ends inside a line.  That is no corruption: the gap will show the loss. */
-static int give_up_last_file(struct krc_merge *m, int rc, krc_error *error)
+static int give_up_first_file(struct krc_merge *m, int rc, krc_error *error)
 {
-    const struct krc_merged_file *f = m->files[m->count - 1];
+    struct krc_merged_file *f = krc_heap_take(&m->files);
     if (rc == KRC_E_CORRUPT && !f->is_unreadable && f->extent->file->state == KRC_ARCHIVED_SHORT)
         rc = KRC_OK;
     if (rc < 0 && !f->is_unreadable)
         krc_error_in(error, "%s, line %lld", f->extent->file->path, (long long)f->taken + 1);
-    end_last_file(m);
+    release_input(m, f);
+    close_file(f);
     return rc;
 }
 
-static int advance_last_file(struct krc_merge *m, krc_error *error)
+static int advance_first_file(struct krc_merge *m, krc_error *error)
 {
-    size_t at = m->count - 1;
-    struct krc_merged_file *f = m->files[at];
+    struct krc_merged_file *f = krc_heap_first(&m->files);
+    if (f->reader == NULL)
+        KRC_TRY(make_room_for_reader(m, error));
     int rc = parse_next_line(f, error);
     if (rc <= 0)
-        return give_up_last_file(m, rc, error);
+        return give_up_first_file(m, rc, error);
     f->has_record = true;
-    for (; at > 0 && m->files[at - 1]->offset < f->offset; at--)
-        m->files[at] = m->files[at - 1];
-    m->files[at] = f;
+    krc_heap_reorder(&m->files);
     return KRC_OK;
 }
 
 static int begin_next_file(struct krc_merge *m, krc_error *error)
 {
     const struct krc_extent *extent = &m->extents.list[m->begun++];
-    KRC_TRY(KRC_GROW(m->files, m->count, error));
     struct krc_merged_file *f = malloc(sizeof *f);
     if (f == NULL)
         return krc_fail_nomem(error, sizeof *f);
     *f = (struct krc_merged_file){m, extent, .offset = extent->from};
-    m->files[m->count++] = f;
-    return KRC_OK;
+    int rc = krc_heap_add(&m->files, f, error);
+    if (rc < 0)
+        free(f);
+    return rc;
 }
 
 /* In Kafka 0.7, which has no timestamps, the records of a compressed set share an offset. */
 static int take_next_record(struct krc_merge *m, const struct krc_json_record **record,
                             krc_error *error)
 {
-    struct krc_merged_file *f = m->files[m->count - 1];
+    struct krc_merged_file *f = krc_heap_first(&m->files);
     bool may_repeat = f->parsed.timestamp_type == KRC_NO_TIMESTAMP && f->taken > 0;
     if (f->offset < m->last_offset || (f->offset == m->last_offset && !may_repeat))
         return krc_fail(
@@ -165,39 +189,39 @@ static int take_next_record(struct krc_merge *m, const struct krc_json_record **
 int krc_merge_next(struct krc_merge *m, const struct krc_json_record **record, krc_error *error)
 {
     for (;;) {
-        const struct krc_merged_file *f = m->count > 0 ? m->files[m->count - 1] : NULL;
+        const struct krc_merged_file *f = krc_heap_first(&m->files);
         if (m->begun < m->extents.count &&
             (f == NULL || m->extents.list[m->begun].from <= f->offset))
             KRC_TRY(begin_next_file(m, error));
         else if (f == NULL)
             return 0;
         else if (!f->has_record)
-            KRC_TRY(advance_last_file(m, error));
+            KRC_TRY(advance_first_file(m, error));
         else if (take_next_record(m, record, error) == KRC_OK)
             return 1;
         else
-            KRC_TRY(give_up_last_file(m, KRC_E_CORRUPT, error));
+            KRC_TRY(give_up_first_file(m, KRC_E_CORRUPT, error));
     }
 }
 
 bool krc_merge_is_between_files(const struct krc_merge *m)
 {
-    return m->count == 1 && m->files[0]->taken == m->files[0]->extent->file->row.records;
+    const struct krc_merged_file *f = krc_heap_first(&m->files);
+    return m->files.count == 1 && f->taken == f->extent->file->row.records;
 }
 
 int krc_merge_open(struct krc_merge *m, const struct krc_batches_plan *plan, krc_error *error)
 {
-    *m = (struct krc_merge){plan->extents, .last_offset = -1};
+    *m = (struct krc_merge){plan->extents, .files.order = by_next_offset, .last_offset = -1};
     return krc_checked_open(&m->bytes, plan->prefetch, m->extents, &plan->config->interrupt, error);
 }
 
 void krc_merge_close(struct krc_merge *m)
 {
-    for (size_t i = 0; i < m->count; i++) {
-        suspend_file(m->files[i]);
-        free(m->files[i]);
-    }
+    for (size_t i = 0; i < m->files.count; i++)
+        close_file(m->files.members[i]);
     krc_checked_close(&m->bytes);
-    free(m->files);
+    krc_scratch_free(m->scratch);
+    free(m->files.members);
     free(m->extents.list);
 }

@@ -7,15 +7,20 @@
 
 #include "archive/reading/batches.h"
 #include "archive/reading/json_record.h"
+#include "archive/reading/line_reader.h"
+#include "util/heap.h"
 
 struct krc_merge {
     struct krc_extents extents;
     struct krc_checked_reader bytes;
     /* How many files at the start of `extents` have been opened. */
     size_t begun;
-    /* The files that are partly read.  The last entry has the next record. */
-    struct krc_merged_file **files;
-    size_t count, open;
+    /* The files that are partly read.  The first has the next record. */
+    struct krc_heap files;
+    /* Those of them that are open, and whose readers are not parked. */
+    struct krc_merged_file *unparked[KRC_UNPARKED_READERS_MAX];
+    size_t unparked_count;
+    struct krc_scratch *scratch;
     int64_t last_offset;
 };
 

@@ -48,6 +48,13 @@ static bool should_have(const struct krc_extent *e, struct krc_offset_range gap)
     return row->last_offset >= gap.from && row->last_offset < gap.to;
 }
 
+/* Spares most gaps a look at each of the files that overlap there. */
+static bool may_be_listed(const struct krc_archived_partition *p, struct krc_offset_range gap)
+{
+    size_t i = krc_count_below(gap.from, p->edges, p->edge_count, sizeof *p->edges, 0);
+    return p->edges == NULL || (i < p->edge_count && p->edges[i] < gap.to);
+}
+
 /* Whether the gap begins with expired offsets.  It ends where that changes. */
 static bool begins_expired(const struct krc_expired *e, int64_t from, int64_t *to)
 {
@@ -68,7 +75,7 @@ struct krc_archive_gap krc_archived_judge_gap(const struct krc_archived_partitio
     struct krc_archive_gap gap = {0};
     unsigned facts = krc_archived_was_read(p, range.from, &gap.to) ? 0 : KRC_FACT_UNREAD;
     gap.to = krc_least(gap.to, range.to);
-    for (size_t i = first_extent(p, range.from);
+    for (size_t i = may_be_listed(p, range) ? first_extent(p, range.from) : p->extents.count;
          facts == 0 && i < p->extents.count && p->extents.list[i].from < gap.to; i++) {
         const struct krc_extent *e = &p->extents.list[i];
         struct krc_offset_range in = common_range(range, (struct krc_offset_range){e->from, e->to});
@@ -347,6 +354,22 @@ static void order_extents(struct krc_archived_partition *p)
     }
 }
 
+static int list_edges(struct krc_archived_partition *p, krc_error *error)
+{
+    for (size_t i = 0; i < p->extents.count; i++)
+        if (p->extents.list[i].file->storage == NULL ||
+            p->extents.list[i].file->state == KRC_ARCHIVED_SHORT)
+            return KRC_OK;
+    if ((p->edges = calloc(2 * p->extents.count + 1, sizeof *p->edges)) == NULL)
+        return krc_fail_nomem(error, 2 * p->extents.count * sizeof *p->edges);
+    for (size_t i = 0; i < p->extents.count; i++) {
+        p->edges[p->edge_count++] = p->extents.list[i].file->row.first_offset;
+        p->edges[p->edge_count++] = p->extents.list[i].file->row.last_offset;
+    }
+    krc_sort(p->edges, p->edge_count, sizeof *p->edges, krc_order_int64);
+    return KRC_OK;
+}
+
 /* The log starts after all that has expired before its first file. */
 static void pass_expired(struct krc_archived_partition *p)
 {
@@ -364,6 +387,7 @@ int krc_archived_finish(struct krc_archived_partition *p, krc_error *error)
         krc_format_file_name(&(struct krc_naming){.pattern = KRC_STEM_DIRECTORY}, &id, name);
     join_read_ranges(p);
     order_extents(p);
+    KRC_TRY(list_edges(p, error));
     pass_expired(p);
     p->start = krc_least(p->start, p->end);
     if (asprintf(&folder, "%s%s%.*s", h->manifest->storage->location, *name != '\0' ? "/" : "",
@@ -389,6 +413,7 @@ void krc_archived_free(struct krc_archived_partition *p)
     free(p->place.topic);
     free(p->place.folder);
     free(p->extents.list);
+    free(p->edges);
     free(p->read);
     free(p->expired.list);
 }

@@ -23,6 +23,9 @@ struct krc_archived_partition {
 
     int64_t start, end;
     struct krc_extents extents;
+    /* The first and last offsets of those files, sorted; or NULL if a file is absent or too short. */
+    int64_t *edges;
+    size_t edge_count;
     /* The offset ranges that the replay has read.  All other offsets are lost. */
     struct krc_offset_range *read;
     size_t read_count;

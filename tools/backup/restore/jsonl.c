@@ -22,7 +22,7 @@
 #include "base/bytes.h"
 #include "base/files.h"
 #include "base/utf8.h"
-#include "base/vec.h"
+#include "util/heap.h"
 
 struct descriptor {
     int fd;
@@ -32,7 +32,7 @@ struct descriptor {
 struct input {
     const char *path;
     bool is_base64;
-    struct descriptor *file;        /* while it is open */
+    struct descriptor *file;        /* while it is open, and not parked */
     size_t part;                    /* of its first line */
     int64_t offset;                 /* of its next line */
     int64_t line;                   /* the number of that line */
@@ -45,6 +45,7 @@ struct inputs {
     struct krc_restore_input *backup;
     struct input *list;
     size_t count, open;
+    struct krc_scratch *scratch;        /* of the parked readers */
     struct archived_records **archived; /* for each part that was there before; or NULL */
     size_t archived_count;
     struct krc_dump_remarks remarks;
@@ -128,27 +129,40 @@ static int read_descriptor(void *descriptor, uint8_t *to, size_t len, krc_error 
     }
 }
 
-static int open_reader(struct input *in, const struct krc_interrupt *interrupt, krc_error *error)
+static int open_reader(struct inputs *all, struct input *in, krc_error *error)
 {
     if ((in->file = malloc(sizeof *in->file)) == NULL)
         return krc_fail_nomem(error, sizeof *in->file);
-    in->file->interrupt = interrupt;
+    all->open++;
+    in->file->interrupt = &all->backup->config->interrupt;
     in->file->fd = strcmp(in->path, "-") == 0 ? fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0)
                                               : open(in->path, O_RDONLY | O_CLOEXEC);
     return in->file->fd < 0 ? krc_fail_errno(error, "cannot open")
                             : krc_line_reader_open(&in->reader, read_descriptor, in->file, error);
 }
 
-static void close_input(struct inputs *all, struct input *in)
+static void close_descriptor(struct inputs *all, struct input *in)
 {
-    all->open -= in->reader != NULL;
-    krc_line_reader_close(in->reader);
-    krc_json_record_free(&in->parsed);
+    all->open -= in->file != NULL;
     if (in->file != NULL && in->file->fd >= 0)
         close(in->file->fd);
     free(in->file);
     in->file = NULL;
+}
+
+static void close_input(struct inputs *all, struct input *in)
+{
+    krc_line_reader_close(in->reader);
+    krc_json_record_free(&in->parsed);
+    close_descriptor(all, in);
     in->reader = NULL;
+}
+
+static int park_input(struct inputs *all, struct input *in, krc_error *error)
+{
+    KRC_TRY(explain(in, krc_line_reader_park(in->reader, &all->scratch, error), error));
+    close_descriptor(all, in);
+    return KRC_OK;
 }
 
 /* Without a byte order mark, and without blanks at its end. */
@@ -217,15 +231,12 @@ static int advance(struct input *in, krc_error *error)
     return 1;
 }
 
-/* At the line where it was closed, or the first.  Returns as advance. */
+/* Returns as advance. */
 static int open_input(struct inputs *all, struct input *in, krc_error *error)
 {
-    struct krc_bytes skipped;
-    int rc = open_reader(in, &all->backup->config->interrupt, error);
-    all->open += in->reader != NULL;
-    for (in->lines_read = 0; rc >= 0 && in->lines_read + 1 < in->line; in->lines_read++)
-        rc = krc_line_reader_next(in->reader, &skipped, error);
-    return rc < 0 ? explain(in, rc, error) : advance(in, error);
+    in->lines_read = 0;
+    KRC_TRY(explain(in, open_reader(all, in, error), error));
+    return advance(in, error);
 }
 
 /* Spools its records up to an offset.  1: it has more. */
@@ -332,28 +343,33 @@ static int by_next_line(const void *left, const void *right)
                                   : strcmp(a->path, b->path);
 }
 
-/* The list stays sorted: its first file is read up to the next one's offset, and then moves back. */
+/* Reads the first file up to the next one's offset, and puts it back if it has more. */
+static int merge_some(struct inputs *all, struct krc_heap *files, krc_error *error)
+{
+    struct input *first = krc_heap_take(files);
+    const struct input *next = krc_heap_first(files);
+    bool is_alone = next == NULL || next->part != first->part;
+    int has_more = spool_up_to(all, first, is_alone ? INT64_MAX : next->offset, error);
+    KRC_TRY(has_more);
+    if (!has_more) {
+        close_input(all, first);
+        return is_alone ? KRC_OK : check_seam(all, first, next, error);
+    }
+    if (all->open > KRC_UNPARKED_READERS_MAX)
+        KRC_TRY(park_input(all, first, error));
+    return krc_heap_add(files, first, error);
+}
+
 static int merge(struct inputs *all, krc_error *error)
 {
-    enum { OPEN_MAX_FILES = 64 };
-    if (all->count == 0)
-        return KRC_OK;
-    qsort(all->list, all->count, sizeof *all->list, by_next_line);
-    for (struct input *first = all->list, *end = first + all->count; first < end;) {
-        bool is_alone = first + 1 == end || first[1].part != first->part;
-        int has_more = spool_up_to(all, first, is_alone ? INT64_MAX : first[1].offset, error);
-        KRC_TRY(has_more);
-        if (!has_more && !is_alone)
-            KRC_TRY(check_seam(all, first, first + 1, error));
-        if (!has_more || all->open > OPEN_MAX_FILES)
-            close_input(all, first);
-        struct input moved = *first, *at = first;
-        for (; has_more && at + 1 < end && by_next_line(at + 1, &moved) < 0; at++)
-            at[0] = at[1];
-        *at = moved;
-        first += !has_more;
-    }
-    return KRC_OK;
+    struct krc_heap files = {.order = by_next_line};
+    int rc = KRC_OK;
+    for (size_t i = 0; rc >= 0 && i < all->count; i++)
+        rc = krc_heap_add(&files, &all->list[i], error);
+    while (rc >= 0 && files.count > 0)
+        rc = merge_some(all, &files, error);
+    free(files.members);
+    return rc;
 }
 
 /* ---- All paths ------------------------------------------------------------------------------- */
@@ -403,6 +419,7 @@ int krc_input_add_lines(struct krc_restore_input *b, krc_error *error)
             krc_input_end(&all.archived[i]->cursor);
         free(all.archived[i]);
     }
+    krc_scratch_free(all.scratch);
     free(all.archived);
     free(all.list);
     return rc;
