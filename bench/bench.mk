@@ -52,7 +52,7 @@ $B/krc_reader-before: $B/krc_reader.o
 
 # Each target bench-NAME prints its results.  RESULTS.md has those of the jobs that users compare, which
 # are listed here; such a target appends its sections to BENCH_APPEND.  The manual cites the others.
-BENCH_PARTS := headlines programs workers size sql bad-records decoding habits latency distance tiered connect archives restore backup
+BENCH_PARTS := headlines programs workers size sql bad-records decoding habits latency distance tiered connect archives files restore backup
 BENCH_OUT = $(if $(BENCH_APPEND),>>$(BENCH_APPEND))
 BENCH_PYTHON = BUILD=$(BUILD) BROKERS=$(BROKERS) PYTHONPATH=$(BUILD)/python:$(PEERS)/wheel:tests/kafka \
                PYTHONPYCACHEPREFIX=$(abspath $B)/pycache python3 -B
@@ -158,6 +158,11 @@ bench-unread: $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes judges ## a m
 .PHONY: bench-archives
 bench-archives: all $B/measure $B/generate $(PACKAGE)/_lists.abi3.so judges $(BROKERS)/$(NEWEST)/classes ## Parquet, Arrow, typed values and filters
 	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/archives.py $(BENCH_OUT)
+
+.PHONY: bench-files
+bench-files: $B/measure $B/generate $(BUILD)/krc $(PACKAGE)/_lists.abi3.so judges $(BROKERS)/$(NEWEST)/classes
+bench-files: ## overlapping files, --csv, --tail and other jobs on files, each beside a reference
+	@BUILD=$(BUILD) BROKERS=$(BROKERS) PYTHONPATH=$(BUILD)/python:tests/kafka $(JUDGES)/bin/python -B bench/file_jobs.py $(BENCH_OUT)
 
 .PHONY: bench-checksums
 bench-checksums: $B/measure $B/generate $B/krc-unchecked $(BUILD)/krc ## what checksums add to a replay's CPU time
