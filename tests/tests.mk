@@ -169,8 +169,8 @@ simulate: $(BUILD)/simulate ## readers and restores in a simulated cluster with 
 
 # ---- Generated pages, public header --------------------------------------------------------------
 
-GENERATED := $(patsubst %,docs/reference/%.md,findings gaps properties metrics krc krc-admin) \
-             docs/reference/krc docs/reference/krc-admin docs/reference/commands \
+GENERATED := $(patsubst %,docs/reference/%.md,findings gaps properties metrics krc krc-admin krc-bindings) \
+             $(addprefix docs/reference/,krc krc-admin krc-bindings commands) \
              $(if $(filter release,$(VARIANT)),docs/reference/python) \
              docs/internals/states.md examples/saver/saver.c
 GENERATOR := $(BUILD)/docs/generate

@@ -15,7 +15,7 @@ enum krc_found krc_found_of_event(const struct krc_event *event)
 {
     if (event->kind == KRC_KIND_IDLE && event->topic[0] == '\0')
         return KRC_FOUND_NOTE; /* only a single topic is idle because a transaction hangs */
-    if (event->kind == KRC_KIND_OTHER)
+    if (event->kind == KRC_KIND_REMARK)
         switch (event->type) {
             KRC_FINDING_TABLE(RETURN_ROW, NO_CASE, CASE_OF_EVENT)
         }

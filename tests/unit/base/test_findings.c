@@ -4,6 +4,7 @@
 #include <krc-bindings.h>
 
 #include "base/findings/findings.h"
+#include "base/kind.h"
 #include "tests/support/run.h"
 
 static krc_findings *shared;
@@ -83,10 +84,24 @@ START_TEST(an_account_adds_only_an_unknown_loss)
 }
 END_TEST
 
+START_TEST(a_note_that_makes_a_run_incomplete_is_an_error)
+{
+#define KIND_OF_ROW(kind, level, text) kind,
+    static const enum krc_kind kinds[] = {KRC_KINDS(KIND_OF_ROW)};
+    for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+        struct krc_event note = krc_note_event(kinds[i], "t", "text");
+        const struct krc_finding_kind *row = krc_finding_kind_at(krc_found_of_event(&note));
+        if (row->severity >= KRC_FINDING_INCOMPLETE)
+            ck_assert_msg(krc_event_level(&note) <= KRC_LEVEL_ERROR, "%s", row->name);
+    }
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {a_million_are_counted_and_few_are_kept,
                                   a_result_says_each_thing_once, a_doubt_counts_only_if_strict,
-                                  an_account_adds_only_an_unknown_loss};
+                                  an_account_adds_only_an_unknown_loss,
+                                  a_note_that_makes_a_run_incomplete_is_an_error};
     return run_tests("findings", tests, sizeof tests / sizeof *tests, setup, teardown);
 }
