@@ -19,4 +19,8 @@ uint8_t *krc_base64_encode(uint8_t *out, struct krc_bytes in);
  * encoder would not produce: spaces, missing padding, or unused bits that are not zero. */
 bool krc_base64_decode(uint8_t *out, size_t *len, struct krc_bytes in);
 
+/* Decodes base64url (section 5) without padding, and writes up to in.len * 3 / 4 bytes.  Like Java,
+ * it ignores unused bits. */
+bool krc_base64url_decode(uint8_t *out, size_t *len, struct krc_bytes in);
+
 #endif

@@ -4,16 +4,8 @@
 #ifndef KRC_BASE_HTTP_H
 #define KRC_BASE_HTTP_H
 
-#include <signal.h>
-
 #include "base/buffer.h"
 #include "base/interrupt.h"
-
-#ifdef __APPLE__
-#define KRC_LIBCURL "libcurl.4.dylib"
-#else
-#define KRC_LIBCURL "libcurl.so.4"
-#endif
 
 enum { KRC_HTTP_RESPONSE_MAX = 1 << 20 }; /* max bytes of a response */
 
@@ -21,7 +13,7 @@ enum { KRC_HTTP_RESPONSE_MAX = 1 << 20 }; /* max bytes of a response */
 struct krc_http_tls {
     /*
      * Changes the SSL_CTX of each connection, including connections to a proxy; see
-     * krc_http_uses_openssl.
+     * krc_curl_uses_openssl.
      */
     int (*prepare)(void *arg, void *ssl_ctx, krc_error *error);
     void *arg;
@@ -57,31 +49,11 @@ struct krc_http_request {
 int krc_http_authorization(struct krc_buffer *header, struct krc_bytes user_info, const char *token,
                            krc_error *error) KRC_MUST_USE;
 
-/* Returns KRC_E_UNSUPPORTED if krc was built without libcurl, or libcurl is not installed. */
-int krc_http_check(krc_error *error) KRC_MUST_USE;
-
-/*
- * Returns whether libcurl uses the same copy of OpenSSL as krc, which is identified by the address
- * of its SSL_CTX_new.  Call krc_http_check first.
- */
-bool krc_http_uses_openssl(void (*ssl_ctx_new)(void));
-
 /* Sends a request, waits for the response, and returns its HTTP status.  It does not follow
  * redirects.  Returns KRC_E_TIMEOUT or KRC_E_IO if no response arrives, KRC_E_REFUSED if the
  * server's certificate is not trusted, and KRC_E_INVALID for an invalid URL or PEM file.  It may
  * also return KRC_E_TOO_LARGE or KRC_E_UNSUPPORTED.  Wipe `answer` even after an error. */
 int krc_http_send(const struct krc_http_request *request, struct krc_buffer *answer,
                   krc_error *error) KRC_MUST_USE;
-
-/*
- * Writing to a closed TLS connection may raise SIGPIPE.  Between these two calls, the signal is
- * blocked and discarded, so that the application does not receive it.  The second call also empties
- * the queue of OpenSSL errors, which libcurl shares with the application.
- */
-void krc_http_enter(sigset_t *before);
-void krc_http_leave(const sigset_t *before);
-
-/* Returns what a message says about a failed transfer: libcurl's details, if it has any. */
-const char *krc_http_reason(const char *details, const char *general);
 
 #endif

@@ -3,38 +3,14 @@
  */
 #include "base/http_session.h"
 
-#include "base/http.h"
-#include "base/library.h"
+#include <stdio.h>
+#include <string.h>
+
+#include "base/curl.h"
 
 #ifdef KRC_WITH_CURL
 
-#include <curl/curl.h>
-#include <pthread.h>
-#include <signal.h>
-#include <strings.h>
-
 enum { RESPONSE_MAX = 256 << 20, CALL_HEADERS_MAX = 24 };
-
-static struct {
-    CURL *(*init)(void);
-    CURLcode (*set)(CURL *curl, CURLoption option, ...);
-    CURLcode (*perform)(CURL *curl);
-    CURLcode (*get)(CURL *curl, CURLINFO info, ...);
-    const char *(*text_of)(CURLcode code);
-    void (*reset)(CURL *curl);
-    void (*cleanup)(CURL *curl);
-    time_t (*parse_date)(const char *text, const time_t *unused);
-} easy;
-
-static struct krc_library library = {
-    .file = KRC_LIBCURL,
-    .purpose = "libcurl, which carries requests to AWS and S3",
-    .cure = "install libcurl4",
-    .uses_openssl = true,
-    .names = "curl_easy_init\0curl_easy_setopt\0curl_easy_perform\0curl_easy_getinfo\0"
-             "curl_easy_strerror\0curl_easy_reset\0curl_easy_cleanup\0curl_getdate\0",
-    .pointers = &easy,
-};
 
 struct http_transfer {
     const struct krc_http_call *call;
@@ -79,13 +55,6 @@ static int rewind_body(void *arg, curl_off_t offset, int origin)
     return offset == 0 && origin == SEEK_SET ? CURL_SEEKFUNC_OK : CURL_SEEKFUNC_CANTSEEK;
 }
 
-static int is_cancelled(void *interrupt, curl_off_t total, curl_off_t now, curl_off_t up_total,
-                        curl_off_t up)
-{
-    (void)total, (void)now, (void)up_total, (void)up;
-    return krc_is_interrupted(interrupt);
-}
-
 /* Sets the headers, and suppresses "Expect: 100-continue", which would cost a round trip. */
 static bool set_headers(CURL *curl, struct http_transfer *t)
 {
@@ -97,37 +66,32 @@ static bool set_headers(CURL *curl, struct http_transfer *t)
         t->headers[i] = (struct curl_slist){line, first};
         first = &t->headers[i];
     }
-    return !t->lines.has_failed && easy.set(curl, CURLOPT_HTTPHEADER, first) == CURLE_OK;
+    return !t->lines.has_failed && KRC_CURL_SET(HTTPHEADER, first);
 }
-
-#define CURL_SET(option, value) (easy.set(curl, CURLOPT_##option, value) == CURLE_OK)
 
 static bool set_method(CURL *curl, struct http_transfer *t)
 {
     const char *method = t->call->method;
     if (strcmp(method, "PUT") != 0 && strcmp(method, "POST") != 0)
-        return strcmp(method, "HEAD") == 0 ? CURL_SET(NOBODY, 1L) : CURL_SET(CUSTOMREQUEST, method);
-    return CURL_SET(UPLOAD, 1L) && CURL_SET(CUSTOMREQUEST, method) &&
-           CURL_SET(INFILESIZE_LARGE, (curl_off_t)t->call->body.bytes.len) &&
-           CURL_SET(READFUNCTION, supply) && CURL_SET(READDATA, t) &&
-           CURL_SET(SEEKFUNCTION, rewind_body) && CURL_SET(SEEKDATA, t);
+        return strcmp(method, "HEAD") == 0 ? KRC_CURL_SET(NOBODY, 1L)
+                                           : KRC_CURL_SET(CUSTOMREQUEST, method);
+    return KRC_CURL_SET(UPLOAD, 1L) && KRC_CURL_SET(CUSTOMREQUEST, method) &&
+           KRC_CURL_SET(INFILESIZE_LARGE, (curl_off_t)t->call->body.bytes.len) &&
+           KRC_CURL_SET(READFUNCTION, supply) && KRC_CURL_SET(READDATA, t) &&
+           KRC_CURL_SET(SEEKFUNCTION, rewind_body) && KRC_CURL_SET(SEEKDATA, t);
 }
 
 static bool set_up(CURL *curl, struct http_transfer *t)
 {
     const struct krc_http_call *call = t->call;
     long seconds = (long)((call->silence_ms + 999) / 1000);
-    if (call->authorities != NULL)
-        (void)CURL_SET(CAPATH, NULL); /* some TLS libraries lack this option */
-    return CURL_SET(ERRORBUFFER, t->why) && CURL_SET(NOSIGNAL, 1L) && CURL_SET(URL, call->url) &&
-           CURL_SET(HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1) && set_method(curl, t) &&
-           set_headers(curl, t) && (!call->avoids_proxy || CURL_SET(PROXY, "")) &&
-           (call->authorities == NULL || CURL_SET(CAINFO, call->authorities)) &&
-           CURL_SET(CONNECTTIMEOUT_MS, (long)call->silence_ms) && CURL_SET(LOW_SPEED_LIMIT, 1L) &&
-           CURL_SET(LOW_SPEED_TIME, seconds) && CURL_SET(WRITEFUNCTION, receive) &&
-           CURL_SET(WRITEDATA, &t->response->body) && CURL_SET(HEADERFUNCTION, receive) &&
-           CURL_SET(HEADERDATA, &t->response->headers) && CURL_SET(NOPROGRESS, 0L) &&
-           CURL_SET(XFERINFOFUNCTION, is_cancelled) && CURL_SET(XFERINFODATA, &call->interrupt);
+    return KRC_CURL_SET(HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1) && set_method(curl, t) &&
+           set_headers(curl, t) && (!call->avoids_proxy || KRC_CURL_SET(PROXY, "")) &&
+           (call->authorities == NULL || krc_curl_trust_only(curl, call->authorities)) &&
+           KRC_CURL_SET(CONNECTTIMEOUT_MS, (long)call->silence_ms) &&
+           KRC_CURL_SET(LOW_SPEED_LIMIT, 1L) && KRC_CURL_SET(LOW_SPEED_TIME, seconds) &&
+           KRC_CURL_SET(WRITEFUNCTION, receive) && KRC_CURL_SET(WRITEDATA, &t->response->body) &&
+           KRC_CURL_SET(HEADERFUNCTION, receive) && KRC_CURL_SET(HEADERDATA, &t->response->headers);
 }
 
 static int code_of(CURLcode code)
@@ -153,7 +117,7 @@ static int64_t date_of(const struct krc_http_response *response)
     const char *line = strcasestr(krc_built(&response->headers), "\ndate:");
     if (line == NULL || sscanf(line + strlen("\ndate:"), "%39[^\r\n]", text) != 1)
         return 0;
-    int64_t seconds = easy.parse_date(text, NULL);
+    int64_t seconds = krc_curl()->parse_date(text, NULL);
     return seconds > 0 && seconds < INT64_C(1) << 36 ? seconds * 1000 : 0;
 }
 
@@ -162,15 +126,15 @@ static int perform(CURL *curl, struct http_transfer *t, krc_error *error)
     long status = 0, sent = 0;
     if (!set_up(curl, t))
         return krc_fail(error, KRC_E_NOMEM, "out of memory for libcurl");
-    CURLcode code = easy.perform(curl);
+    CURLcode code = krc_curl_perform(curl, t->call->url, &t->call->interrupt, t->why);
     KRC_TRY(t->rc);
-    easy.get(curl, CURLINFO_REQUEST_SIZE, &sent);
+    krc_curl()->get(curl, CURLINFO_REQUEST_SIZE, &sent);
     t->response->is_late = code == CURLE_OPERATION_TIMEDOUT && sent > 0;
     if (code == CURLE_PEER_FAILED_VERIFICATION)
         return krc_fail(error, KRC_E_REFUSED, "%s; name the server's CA in AWS_CA_BUNDLE", t->why);
     if (code != CURLE_OK)
-        return krc_fail(error, code_of(code), "%s", krc_http_reason(t->why, easy.text_of(code)));
-    easy.get(curl, CURLINFO_RESPONSE_CODE, &status);
+        return krc_fail(error, code_of(code), "%s", t->why);
+    krc_curl()->get(curl, CURLINFO_RESPONSE_CODE, &status);
     t->response->date_ms = date_of(t->response);
     return (int)status;
 }
@@ -179,7 +143,6 @@ int krc_http_call(void **session, const struct krc_http_call *call,
                   struct krc_http_response *response, krc_error *error)
 {
     struct http_transfer t = {call, response, .error = error};
-    sigset_t before;
     struct krc_buffer room = {0};
     if (call->expected_bytes > 0)
         krc_buffer_swap(&room, &response->body.buffer);
@@ -191,26 +154,19 @@ int krc_http_call(void **session, const struct krc_http_call *call,
         KRC_TRY(krc_buffer_reserve_within(&response->body.buffer, size, size, error));
         response->body.buffer.data[0] = '\0';
     }
-    KRC_TRY(krc_library_load(&library, error));
-    KRC_TRY(krc_http_check(error));
-    if (*session == NULL && (*session = easy.init()) == NULL)
+    KRC_TRY(krc_curl_load(error));
+    if (*session == NULL && (*session = krc_curl()->init()) == NULL)
         return krc_fail(error, KRC_E_NOMEM, "out of memory for libcurl");
-    krc_http_enter(&before);
     int rc = perform(*session, &t, error);
-    krc_http_leave(&before);
-    easy.reset(*session);
+    krc_curl()->reset(*session);
     krc_strbuf_free(&t.lines);
     return rc;
 }
 
 void krc_http_session_free(void *session)
 {
-    sigset_t before;
-    if (session == NULL)
-        return;
-    krc_http_enter(&before);
-    easy.cleanup(session);
-    krc_http_leave(&before);
+    if (session != NULL)
+        krc_curl_free(session);
 }
 
 #else
@@ -219,9 +175,7 @@ int krc_http_call(void **session, const struct krc_http_call *call,
                   struct krc_http_response *response, krc_error *error)
 {
     (void)session, (void)call, (void)response;
-    return krc_fail(error, KRC_E_UNSUPPORTED,
-                    "krc was built without libcurl, which carries requests to AWS and S3; %s",
-                    KRC_BUILD_WITH("libcurl4-openssl-dev"));
+    return krc_curl_load(error);
 }
 
 void krc_http_session_free(void *session)

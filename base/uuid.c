@@ -3,29 +3,15 @@
  */
 #include "base/uuid.h"
 
-#include <string.h>
+#include "base/base64.h"
 
 static const char digits[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
-static int digit_of(char c)
-{
-    const char *p = c != '\0' ? strchr(digits, c) : NULL;
-    return p != NULL ? (int)(p - digits) : -1;
-}
-
 bool krc_uuid_parse(const char letters[KRC_UUID_LETTERS], struct krc_uuid *id)
 {
-    uint32_t bits = 0;
-    size_t done = 0;
-    for (int i = 0; i < KRC_UUID_LETTERS; i++) {
-        int digit = digit_of(letters[i]);
-        if (digit < 0)
-            return false;
-        bits = bits << 6 | (uint32_t)digit;
-        if (i % 4 != 0)
-            id->bytes[done++] = (uint8_t)(bits >> (6 - 2 * (i % 4)));
-    }
-    return true;
+    size_t len;
+    return krc_base64url_decode(id->bytes, &len,
+                                (struct krc_bytes){(const uint8_t *)letters, KRC_UUID_LETTERS});
 }
 
 void krc_uuid_format(const struct krc_uuid *id, char text[KRC_UUID_LETTERS + 1])

@@ -41,7 +41,7 @@ endif
 $(eval $(call remember,HAVE_XXHASH))
 $(BUILD)/tools/migrate/match/hash.o: $(OPTIONS)/HAVE_XXHASH
 
-# libcurl is not linked, but loaded by base/http.c.
+# libcurl is not linked, but loaded by base/curl.c.
 HAVE_CURL := $(if $(WITHOUT_CURL),,$(shell $(PKG) --exists libcurl 2>/dev/null && echo y))
 ifeq ($(HAVE_CURL),y)
 DEPS_CFLAGS += -DKRC_WITH_CURL $(shell $(PKG) --cflags libcurl)

@@ -30,7 +30,6 @@
 #include "kafka/protocol/rights.h"
 #include "migrate/match/hash.h"
 #include "output/decode/decoder.h"
-#include "output/decode/iso_time.h"
 #include "output/formats.h"
 #include "output/record_text.h"
 #include "output/selection.h"

@@ -1,5 +1,5 @@
 /*
- * Parses and prints ISO 8601 times and durations.
+ * Parses the times and periods that users type, and prints times.
  */
 #include "cmd/common/times.h"
 
@@ -8,18 +8,10 @@
 #include <time.h>
 
 #include "base/calendar.h"
-#include "cmd/common/library.h"
+#include "base/iso_time.h"
 
 #define DAY_MS 86400000
 #define MAX_NUMBER 1000000000 /* keeps every sum here within 63 bits */
-
-static bool take(const char **p, char c)
-{
-    if (**p != c)
-        return false;
-    ++*p;
-    return true;
-}
 
 /* "10m" */
 static bool parse_span(const char *text, int64_t *ms)
@@ -46,46 +38,6 @@ bool cmd_parse_moment(const char *text, int64_t *ms)
     if (is_relative && !parse_span(text + 1, &span))
         return false;
     *ms = cmd_now_ms() + (text[0] == '-' ? -span : span);
-    return true;
-}
-
-/* "12H": a number and its unit, the units in this order; a fraction before S alone. */
-static bool take_part(const char **p, const char **units, int64_t *ms)
-{
-    static const char names[] = "DHMS";
-    static const int64_t sizes[] = {DAY_MS, 3600000, 60000, 1000};
-    int64_t number = 0, fraction = 0;
-    const char *start = *p;
-    for (; **p >= '0' && **p <= '9' && number < MAX_NUMBER; ++*p)
-        number = 10 * number + (**p - '0');
-    bool fractional = take(p, '.');
-    if (*p == start || (fractional && !krc_take_fraction_ms(p, &fraction)) || **p == '\0')
-        return false;
-    const char *unit = strchr(*units, **p);
-    if (unit == NULL || (fractional && *unit != 'S'))
-        return false;
-    *ms += number * sizes[strchr(names, *unit) - names] + fraction;
-    *units = unit + 1;
-    ++*p;
-    return true;
-}
-
-bool cmd_parse_duration(const char *text, int64_t *ms)
-{
-    const char *p = text, *units = "D";
-    *ms = 0;
-    if (!take(&p, 'P') || *p == '\0')
-        return false;
-    if (*p != 'T' && !take_part(&p, &units, ms))
-        return false;
-    if (*p == '\0')
-        return true;
-    units = "HMS";
-    if (!take(&p, 'T') || *p == '\0')
-        return false;
-    while (*p != '\0')
-        if (!take_part(&p, &units, ms))
-            return false;
     return true;
 }
 

@@ -12,9 +12,6 @@
  * is UTC. */
 bool cmd_parse_moment(const char *text, int64_t *ms);
 
-/* Parses an ISO 8601 duration of days and less: P1D, PT1H30M, P2DT0.5S. */
-bool cmd_parse_duration(const char *text, int64_t *ms);
-
 /* Parses a positive number with s, min, h, d or w.  Returns NULL, or what is wrong. */
 const char *cmd_parse_period(const char *text, int64_t *ms);
 

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/duration.h"
 #include "cmd/common/help.h"
 #include "cmd/common/mistyped.h"
 #include "cmd/common/parse.h"
@@ -43,7 +44,7 @@ static int parse_target(const struct offsets_options *options, const char *typed
     case TO_DATETIME:
         return parse_datetime(typed, value, number);
     case BY_DURATION:
-        if (!cmd_parse_duration(value, number))
+        if (!krc_parse_duration(value, number))
             return cmd_usage("%s \"%s\": must be a duration such as P1D or PT2H30M", typed, value);
         return CMD_DONE;
     default:

@@ -337,7 +337,4 @@ static inline int64_t krc_config_backoff_max_ms(const krc_config *config)
     return config->retry_backoff_max_ms > first_ms ? config->retry_backoff_max_ms : first_ms;
 }
 
-/* Parses an ISO 8601 duration of weeks, days, hours, minutes and seconds ("P1DT2H", "PT0.5S"). */
-bool krc_parse_duration(const char *text, int64_t *ms);
-
 #endif

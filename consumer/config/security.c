@@ -8,7 +8,7 @@
 #include "consumer/config/kerberos_settings.h"
 #include "consumer/config/tls_settings.h"
 #include "kafka/security/digest.h"
-#include "base/http.h"
+#include "base/curl.h"
 
 static bool begins(const char *text, const char *with)
 {
@@ -198,7 +198,7 @@ static int take_token_source(struct krc_security *security, const krc_config *co
                         "sasl.oauthbearer.token.command, not both");
     if (source->url == NULL)
         return KRC_OK;
-    KRC_TRY(krc_http_check(error));
+    KRC_TRY(krc_curl_load(error));
     if (source->client_id != NULL && source->client_secret != NULL)
         return KRC_OK;
     return krc_fail(error, KRC_E_INVALID,

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/curl.h"
 #include "kafka/security/openssl.h"
 
 struct call {
@@ -39,7 +40,7 @@ int krc_https_send(struct krc_http_request request, const struct krc_tls_setting
 {
     if (strncasecmp(request.url, "https:", strlen("https:")) != 0)
         return krc_http_send(&request, answer, error);
-    KRC_TRY(krc_http_check(error));
+    KRC_TRY(krc_curl_load(error));
     struct call call = {.settings = settings};
     request.tls = (struct krc_http_tls){.accepts_any_host = !settings->checks_host};
     if (krc_openssl_is_libcurls()) {

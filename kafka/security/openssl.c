@@ -10,7 +10,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "base/http.h"
+#include "base/curl.h"
 #include "kafka/security/ca_bundle.h"
 #include "kafka/security/openssl_store.h"
 #include "kafka/security/tls_errors.h"
@@ -301,7 +301,7 @@ static long control(BIO *bio, int command, long number, void *arg)
 bool krc_openssl_is_libcurls(void)
 {
     return krc_openssl_load(NULL) == KRC_OK &&
-           krc_http_uses_openssl((void (*)(void))openssl.SSL_CTX_new);
+           krc_curl_uses_openssl((void (*)(void))openssl.SSL_CTX_new);
 }
 
 int krc_openssl_start(struct krc_tls_context *context, krc_error *error)

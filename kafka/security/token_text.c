@@ -47,17 +47,14 @@ static int64_t time_of(const struct krc_json *object, const char *name, int64_t 
 static int parse_claims(const char *token, struct krc_json **claims, krc_error *error)
 {
     const char *dot = strchr(token, '.');
-    size_t len = dot != NULL ? strcspn(dot + 1, ".") : 0, padded = (len + 3) / 4 * 4;
+    const char *letters = dot != NULL ? dot + 1 : "";
+    struct krc_bytes encoded = {(const uint8_t *)letters, strcspn(letters, ".=")};
     struct krc_buffer text = {0};
     *claims = NULL;
-    KRC_TRY(krc_buffer_reserve(&text, 2 * padded + 1, error));
-    for (size_t i = 0; i < padded; i++) {
-        char c = i < len ? dot[1 + i] : '=';
-        text.data[i] = (uint8_t)(c == '-' ? '+' : c == '_' ? '/' : c);
-    }
+    KRC_TRY(krc_buffer_reserve(&text, encoded.len + 1, error));
     int rc = KRC_OK;
-    if (krc_base64_decode(text.data + padded, &len, (struct krc_bytes){text.data, padded}))
-        rc = krc_json_parse_prefix(claims, (struct krc_bytes){text.data + padded, len}, error);
+    if (krc_base64url_decode(text.data, &text.len, encoded))
+        rc = krc_json_parse_prefix(claims, (struct krc_bytes){text.data, text.len}, error);
     krc_buffer_wipe(&text);
     return rc;
 }

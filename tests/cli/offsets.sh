@@ -56,7 +56,7 @@ for time in 2026-02-29T00:00:00 2026-01-01T 2026-01-01T24:00 2026-01-01T00:00+25
 (default: UTC), 2026-01-31, or -10m$more" \
         reset --store "$db" --to-datetime $time
 done
-for duration in P PT 1H PT1D P1H PT1M1H PT1.5H P1DT -PT1H; do
+for duration in P PT 1H PT1D P1H P1M P1DT -PT1H; do
     expect 2 '' "krc: --by-duration \"$duration\": must be a duration such as P1D or PT2H30M$more" \
         reset --store "$db" --by-duration $duration
 done

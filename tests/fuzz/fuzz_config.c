@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/duration.h"
 #include "base/nearest.h"
 #include "consumer/config/config.h"
 #include "tests/fuzz/fuzz.h"

@@ -10,6 +10,7 @@
 
 #include "base/clock.h"
 #include "base/http_session.h"
+#include "base/iso_time.h"
 #include "base/json.h"
 #include "base/retry.h"
 #include "base/system.h"
@@ -20,21 +21,6 @@ enum { AGENT_MS = 2000, SLOW_AGENT_MS = 10000, STS_MS = 10000 };
 enum { TOKEN_ATTEMPTS = 4, TOKEN_PAUSE_MS = 200, PAUSE_SLICE_MS = 20 };
 
 /* ---- Keys ------------------------------------------------------------------------------------ */
-
-/* Parses an RFC 3339 time into milliseconds.  Returns -1 if the text is invalid. */
-static int64_t parse_time(const char *text)
-{
-    struct tm t = {0}, zone = {0};
-    const char *at = strptime(text, "%Y-%m-%d", &t);
-    if (at == NULL || *at == '\0' || (at = strptime(at + 1, "%H:%M:%S", &t)) == NULL)
-        return -1;
-    at += strspn(at, ".0123456789");
-    if ((*at == '+' || *at == '-') && strptime(at + 1, "%H:%M", &zone) == NULL &&
-        strptime(at + 1, "%H%M", &zone) == NULL)
-        return -1;
-    int ahead = (*at == '-' ? -60 : 60) * (zone.tm_hour * 60 + zone.tm_min);
-    return ((int64_t)timegm(&t) - ahead) * 1000;
-}
 
 /* Copies a value without its trailing line breaks, which Kubernetes secrets often have.  Rejects a
  * line break in the middle, which would start another HTTP header. */
@@ -50,14 +36,14 @@ int krc_aws_from_texts(struct krc_aws_search *s, const struct krc_aws_texts *t, 
 {
     struct krc_aws_keys *k = &s->keys;
     const char *fault = NULL;
-    k->expires_ms = t->expiration != NULL ? parse_time(t->expiration) : INT64_MAX;
+    k->expires_ms = INT64_MAX;
     if (t->id == NULL || t->secret == NULL || *t->id == '\0' || *t->secret == '\0')
         fault = "both an access key id and a secret access key are needed";
     else if (!copy_line(k->id, sizeof k->id, t->id) ||
              !copy_line(k->secret, sizeof k->secret, t->secret) ||
              !copy_line(k->token, sizeof k->token, t->token != NULL ? t->token : ""))
         fault = "a key or the session token is too long, or has several lines";
-    else if (k->expires_ms < 0)
+    else if (t->expiration != NULL && !krc_parse_iso_time(t->expiration, &k->expires_ms))
         fault = "the expiration is not a time such as 2030-01-01T00:00:00Z";
     return fault == NULL ? 1
                          : krc_fail(error, KRC_E_REFUSED, "invalid AWS credentials from %s: %s",

@@ -3,9 +3,9 @@
  */
 #include "output/decode/field_time.h"
 
+#include "base/iso_time.h"
 #include "base/calendar.h"
 #include "base/decimal.h"
-#include "output/decode/iso_time.h"
 #include "output/decode/json_tokens.h"
 #include "output/decode/json_values.h"
 #include "output/decode/reals.h"

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/duration.h"
 #include "consumer/config/config.h"
 #include "tests/support/consume.h"
 #include "tests/support/makelog.h"

@@ -13,7 +13,7 @@
 
 #include "consumer/config/tls_settings.h"
 #include "kafka/security/token_cache.h"
-#include "base/http.h"
+#include "base/curl.h"
 #include "tests/support/openssl_queue.h"
 #include "tests/support/run.h"
 #include "tests/support/tempdir.h"
@@ -394,7 +394,7 @@ START_TEST(urls)
     source.url = "https://127.0.0.1/";
     source.client_id = source.client_secret = "x";
     check_none(KRC_E_UNSUPPORTED, "libcurl4-openssl-dev");
-    ck_assert_int_eq(krc_http_check(&error), KRC_E_UNSUPPORTED);
+    ck_assert_int_eq(krc_curl_load(&error), KRC_E_UNSUPPORTED);
 }
 END_TEST
 

@@ -1,7 +1,7 @@
 /*
  * Parses ISO 8601 dates and times.
  */
-#include "output/decode/iso_time.h"
+#include "base/iso_time.h"
 
 #include <string.h>
 #include <time.h>
@@ -26,7 +26,8 @@ static bool take(const char **p, char c)
     return true;
 }
 
-bool krc_take_fraction_ms(const char **p, int64_t *ms)
+/* Reads the digits after a decimal point as milliseconds, and truncates the rest. */
+static bool take_fraction_ms(const char **p, int64_t *ms)
 {
     int64_t unit = 100;
     *ms = 0;
@@ -91,7 +92,7 @@ static bool take_time(const char **p, struct tm *tm, int64_t *fraction_ms, int *
     bool has_seconds = has_colons ? take(p, ':') : **p >= '0' && **p <= '9';
     if (has_seconds && !take_digits(p, 2, &tm->tm_sec))
         return false;
-    if ((take(p, '.') || take(p, ',')) && !krc_take_fraction_ms(p, fraction_ms))
+    if ((take(p, '.') || take(p, ',')) && !take_fraction_ms(p, fraction_ms))
         return false;
     return take_zone(p, minutes) && tm->tm_hour <= 23 && tm->tm_min <= 59 && tm->tm_sec <= 59;
 }
