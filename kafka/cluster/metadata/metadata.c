@@ -300,6 +300,7 @@ static void take_metadata(struct krc_metadata *metadata, const struct krc_metada
         if (metadata->list[i]->was_asked && metadata->list[i]->error_code == KRC_TOPIC_UNANSWERED)
             metadata->fault = "a broker's metadata leaves out a topic that krc asks for";
     }
+    metadata->has_succeeded = !metadata->is_partial;
     metadata->generation += !metadata->is_partial;
     if (metadata->has_all && !metadata->is_partial && !pending)
         metadata->all_generation = metadata->generation;
@@ -401,7 +402,7 @@ static void ask(struct krc_metadata *metadata, struct krc_conn *conn)
     else
         rc = fill_names(metadata, &request);
     /* Any code that finds the new metadata outdated sets the flag again. */
-    metadata->refresh = false;
+    metadata->refresh = metadata->has_succeeded = false;
     metadata->failures = metadata->link->failures;
     metadata->asking++;
     metadata->again_ms = metadata->link->now_ms + KRC_CONN_PATIENCE_MS;

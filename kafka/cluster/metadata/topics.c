@@ -211,7 +211,10 @@ void krc_metadata_await_topic(struct krc_metadata *metadata)
 void krc_metadata_want(struct krc_metadata *metadata)
 {
     metadata->refresh = true;
-    krc_backoff_restart(metadata->link, &metadata->backoff);
+    if (metadata->has_succeeded)
+        krc_backoff_clear(&metadata->backoff);
+    else
+        krc_backoff_restart(metadata->link, &metadata->backoff);
 }
 
 bool krc_topic_is_refused(const struct krc_topic *topic)

@@ -86,11 +86,12 @@ struct krc_metadata {
     /* The value of link->failures at the newest request.  Any later connection failure causes a
      * refresh. */
     uint64_t failures;
-    int asking;       /* the number of Metadata requests in flight */
-    int64_t again_ms; /* when to send the request to another broker as well */
-    int32_t witness;  /* the broker that gets the next request; -1: any */
-    bool has_all;     /* the response being handled has all topics */
-    bool is_partial;  /* memory ran out while reading the last response, so it does not count */
+    int asking;         /* the number of Metadata requests in flight */
+    int64_t again_ms;   /* when to send the request to another broker as well */
+    int32_t witness;    /* the broker that gets the next request; -1: any */
+    bool has_all;       /* the response being handled has all topics */
+    bool is_partial;    /* memory ran out while reading the last response, so it does not count */
+    bool has_succeeded; /* the newest request has got a complete and usable response */
     struct krc_backoff backoff; /* spaces out consecutive Metadata requests */
     int64_t asked_at_ms;        /* when the metadata in use was requested */
     int64_t fresh_to_ms;
@@ -171,8 +172,8 @@ void krc_metadata_refresh(struct krc_metadata *metadata);
  * double, up to metadata.max.age.ms. */
 void krc_metadata_await_topic(struct krc_metadata *metadata);
 
-/* Like krc_metadata_refresh, but with the minimum backoff, because the application needs more
- * topics. */
+/* Like krc_metadata_refresh, for a caller that waits for the response.  This is no retry, so the
+ * request is sent at once; only after a failed request does it wait for the minimum backoff. */
 void krc_metadata_want(struct krc_metadata *metadata);
 
 /* For metadata.c.  krc_topics_append adds a topic at the end of the list (NULL: out of memory), and

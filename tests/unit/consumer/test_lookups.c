@@ -138,12 +138,46 @@ START_TEST(a_call_does_not_wait_out_the_pauses_for_a_missing_topic)
 }
 END_TEST
 
+static void open_with_long_backoff(void)
+{
+    set("retry.backoff.ms", "600000");
+    set("retry.backoff.max.ms", "600000");
+    open_watched();
+}
+
+START_TEST(each_call_asks_a_healthy_cluster_at_once)
+{
+    open_with_long_backoff();
+    int before = serve_requests(KRC_API_METADATA);
+    for (int i = 0; i < 20; i++)
+        ck_assert_int_eq(krc_load_topics(handle, &(const char *){"t"}, 1, &error), KRC_OK);
+    ck_assert_int_eq(serve_requests(KRC_API_METADATA), before + 20);
+}
+END_TEST
+
+START_TEST(calls_back_off_from_a_failing_cluster)
+{
+    open_with_long_backoff();
+    int before = serve_requests(KRC_API_METADATA);
+    serve_lock();
+    world.faults[world.fault_count++] =
+        (struct world_fault){KRC_API_METADATA, -1, KRC_KAFKA_REQUEST_TIMED_OUT, 1000, .every = 1};
+    serve_unlock();
+    krc_swap_timeout(handle, 20);
+    for (int i = 0; i < 10; i++)
+        ck_assert_int_eq(krc_load_topics(handle, NULL, 0, &error), KRC_E_TIMEOUT);
+    ck_assert_int_le(serve_requests(KRC_API_METADATA), before + 1);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {only_a_large_batch_that_is_aborted_is_downloaded,
                                   the_timeout_limits_a_whole_search,
                                   a_failing_partition_does_not_use_up_the_time_of_others,
                                   missing_partitions_share_their_requests,
-                                  a_call_does_not_wait_out_the_pauses_for_a_missing_topic};
+                                  a_call_does_not_wait_out_the_pauses_for_a_missing_topic,
+                                  each_call_asks_a_healthy_cluster_at_once,
+                                  calls_back_off_from_a_failing_cluster};
     return run_tests("consumer/lookups", tests, sizeof tests / sizeof *tests, begin, end);
 }

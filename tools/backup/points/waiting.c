@@ -240,11 +240,10 @@ const struct krc_point_log *krc_recorder_lagging_log(struct krc_recorder *r,
 
 /* ---- The cluster and the archive ------------------------------------------------------------- */
 
-/* A topic may have come or gone a moment ago.  This is no retry, so it does not wait. */
+/* A topic may have come or gone a moment ago. */
 static int list_topics_anew(krc *handle, const krc_committed_list *needed, krc_error *error)
 {
     (void)needed;
-    krc_backoff_clear(&handle->client->cluster.metadata.backoff);
     return krc_load_topics(handle, NULL, 0, error);
 }
 

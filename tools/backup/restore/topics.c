@@ -76,7 +76,6 @@ static int send_and_await_topics(krc_restore *r, bool also_new)
             if (krc_topic_want(metadata, t->to_name) == NULL)
                 return krc_fail_nomem(r->error, strlen(t->to_name));
             krc_metadata_want(metadata);
-            krc_backoff_clear(&metadata->backoff); /* this is no retry */
         }
     KRC_TRY(send_queued(r));
     for (const struct krc_restore_topic *t = r->topics; t < end; t++)
