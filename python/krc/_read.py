@@ -12,8 +12,8 @@ from ._consumer import Consumer
 from ._findings import Findings
 from ._missing import is_incomplete_end
 from ._native import lib
-from ._types import EARLIEST, NO_END, PRESENT_END, Account, EventType, Kind, LogOffsets, until_time
-from ._window import announce_future, bound, is_time, window_starts
+from ._types import EARLIEST, NO_END, PRESENT_END, Account, EventType, Kind, until_time
+from ._window import announce_future, bound, is_time, list_offsets, window_starts
 
 Place = tuple[str, int]
 
@@ -47,6 +47,10 @@ def read(properties: Properties, *topics: str | Iterable[str], config_file: Path
     if end < first and (end >= 0 or is_time(first)):
         raise errors.InvalidError(f"start={start} is after until={until}")
     return Range(properties, config_file, names, first, end, allow_loss, findings)
+
+
+def offsets_for_time(consumer: Consumer, places: list[Place], time: int) -> list[int]:
+    return list_offsets(consumer, places, _native.OFFSET_FOR_TIME, time - until_time(0))
 
 
 def ignore(_event: object) -> None:
@@ -95,18 +99,14 @@ class Range:
         Returns the ends of the partitions that an open transaction keeps from reaching `until`."""
         needs_offset = self._until >= 0 or (is_sample and self._until == PRESENT_END)
         needs_offset &= consumer._config.has("bootstrap.servers")
-        early_ends = {}
-        for (topic, partition), start in starts.items():
-            until = self._until
-            if needs_offset:
-                log = consumer.log_offsets(topic, partition)
-                until = self._end_of(log)
-                if not is_sample and until < min(self._until, log.high_watermark or 0):
-                    early_ends[topic, partition] = until
-            if is_time(start):
-                start = consumer.offset_for_time(topic, partition, start - until_time(0))
-            consumer.assign(topic, partition, start=start, until=until)
-        return early_ends
+        places = [*starts]
+        judged = places if needs_offset and not is_sample else []
+        highs = list_offsets(consumer, judged, _native.HIGH_WATERMARK)
+        ends = self._ends(consumer, places) if needs_offset else [self._until] * len(places)
+        for (place, start), end in zip(starts.items(), ends, strict=True):
+            consumer.assign(*place, start=start, until=end)
+        return {place: end for place, end, high in zip(judged, ends, highs, strict=False)
+                if end < min(self._until, high)}
 
     def _open(self) -> Consumer:
         return Consumer(self._properties, config_file=self._config_file, findings=self._findings,
@@ -120,26 +120,27 @@ class Range:
             for _ in consumer:
                 pass
 
-    def _end(self, consumer: Consumer, topic: str, partition: int) -> int:
-        if is_time(self._until):
-            return consumer.offset_for_time(topic, partition, self._until - until_time(0))
-        return self._end_of(consumer.log_offsets(topic, partition))
-
-    def _end_of(self, log: LogOffsets) -> int:
-        end = log.last_stable_offset if self._reads_committed else log.high_watermark
-        if end is None:
-            return self._until
-        return min(end, self._until) if self._until >= 0 else end
+    def _ends(self, consumer: Consumer, places: list[Place]) -> list[int]:
+        """Where the range ends now in each partition."""
+        until = self._until
+        if is_time(until):
+            return offsets_for_time(consumer, places, until)
+        kind = _native.LAST_STABLE_OFFSET if self._reads_committed else _native.HIGH_WATERMARK
+        return [until if end < 0 or 0 <= until < end else end
+                for end in list_offsets(consumer, places, kind)]
 
     def _sample(self, consumer: Consumer, partitions: list[Place]) -> None:
         """The newest version of a schema is at the end of a partition."""
         seen: Counter[tuple[str, int]] = Counter()
-        self._assign(consumer, dict.fromkeys(partitions, self._start), is_sample=True)
+        starts = [self._start] * len(partitions)
+        if is_time(self._start):
+            starts = offsets_for_time(consumer, partitions, self._start)
+        self._assign(consumer, dict(zip(partitions, starts, strict=True)), is_sample=True)
         for batch in consumer:
             place = batch.topic, batch.partition
             batch._pass_to(lib.krc_arrow_preview, self._builder)
             if seen[place] < SAMPLE <= seen[place] + len(batch):
-                if (tail := self._end(consumer, *place) - SAMPLE) > batch.next_offset:
+                if (tail := self._ends(consumer, [place])[0] - SAMPLE) > batch.next_offset:
                     consumer.seek(*place, tail)
             seen[place] += len(batch)
 

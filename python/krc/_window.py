@@ -2,7 +2,7 @@
 
 import logging
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from datetime import datetime, timedelta, timezone
 
 from . import _native
@@ -15,7 +15,6 @@ from ._types import STORED, Account, Event, EventType, Kind, until_time
 
 FUTURE_SECONDS = 10  # an earlier end is waited for in silence
 SHORT_RANGE = "window-unproven"
-OFFSET_FOR_TIME = 4  # of enum krc_offset_kind
 
 
 def bound(value: int | datetime, name: str) -> int:
@@ -49,13 +48,30 @@ def window_starts(
     """The start of each partition, whose topic must be loaded.  It may wait, and raise events."""
     if not is_time(start):
         return [start] * len(partitions)
+    kind, time_ms = _native.OFFSET_FOR_TIME, start - until_time(0)
+    return ask(consumer, lib.krc_list_window_starts, partitions, kind, time_ms, until)
+
+
+@exclusive
+def list_offsets(
+    consumer: Consumer, partitions: Sequence[tuple[str, int]], kind: int, time_ms: int = 0
+) -> list[int]:
+    """One kind of offset of each partition, whose topic must be loaded; -1 if it is unknown."""
+    return ask(consumer, lib.krc_list_offsets, partitions, kind, time_ms)
+
+
+def ask(
+    consumer: Consumer,
+    function: Callable[..., int],
+    partitions: Sequence[tuple[str, int]],
+    kind: int,
+    time_ms: int,
+    *more: int,
+) -> list[int]:
     queries = (_native.OffsetQuery * len(partitions))(
-        *(
-            _native.OffsetQuery(text(topic), partition, OFFSET_FOR_TIME, start - until_time(0))
-            for topic, partition in partitions
-        )
+        *(_native.OffsetQuery(text(topic), number, kind, time_ms) for topic, number in partitions)
     )
-    consumer._long_call(lib.krc_list_window_starts, queries, len(queries), until)
+    consumer._long_call(function, queries, len(queries), *more)
     for query in queries:
         if query.error.code < 0:
             raise consumer._config.failure_of(query.error)
