@@ -16,6 +16,7 @@ from judges import (assert_same_as_arrow, by_duckdb, by_polars, by_pyarrow, conn
 from logs import KRC, Record, krc, write_log
 from messages import DESCRIPTOR_SET, PROTO, All, Order, canonical, fill
 from registry import Registry
+from topics import field
 
 ALL = f"bare-protobuf:{PROTO}/shop/all.proto:shop.All"
 FRAME = b"\0\0\0\0\7"
@@ -91,12 +92,12 @@ def test_columns(tmp_path, samples):
             assert json.loads(value[name] or "null") == canonical(message).get(name)
 
 
-def test_the_shortcut_agrees_with_libprotobuf(tmp_path):
-    """An unknown field in front leaves the whole message to libprotobuf."""
+def unusual_encodings(cleared):
+    """Sound, repeated and damaged messages, without the fields in `cleared`."""
     rng, values = random.Random(2), []
     for _ in range(2000):
         message = fill(rng, All())
-        for name in "by_text", "by_number", "by_flag", "struct", "any":
+        for name in cleared:
             part = message
             while part is not None:
                 part.ClearField(name)
@@ -109,6 +110,32 @@ def test_the_shortcut_agrees_with_libprotobuf(tmp_path):
         start, end = sorted(rng.choices(range(len(data)), k=2))
         values += [data[:end], data[:start] + data[end:], data[:end] + data[start:],
                    data[:end] + rng.choice([b"\x80", b"\xff"]) * rng.randint(1, 10) + data[end:]]
+    return values
+
+
+def test_the_shortcut_to_json_agrees_with_libprotobuf(tmp_path):
+    """An unknown field in front leaves the whole message to libprotobuf."""
+    values = unusual_encodings(cleared=[])
+    rows, _ = read(tmp_path, values + [b"\xf8\x07\x01" + data for data in values], ALL, status=3)
+    shown = [row.get("valueError") or json.dumps(row["value"]) for row in rows]
+    assert len(values) / 4 < sum("valueError" in row for row in rows) < 1.5 * len(values)
+    assert shown[:len(values)] == shown[len(values):]
+
+
+def test_entries_of_maps_count_as_levels(tmp_path):
+    """The innermost message has an unknown field, or none."""
+    values = []
+    for data in b"", b"\x10\x01":
+        for level in range(1, 53):
+            data = field(1, field(1, b"k") + field(2, data))
+            values += [b"\0" + data] * (level >= 49)
+    shown = by_registry(tmp_path, 'syntax = "proto3"; message A { map<string, A> a = 1; }', values)
+    assert [it == "the data is not a valid A" for it in shown] == [False, False, True, True] * 2
+
+
+def test_the_shortcut_agrees_with_libprotobuf(tmp_path):
+    """An unknown field in front leaves the whole message to libprotobuf."""
+    values = unusual_encodings(cleared=["by_text", "by_number", "by_flag", "struct", "any"])
     files = to_parquet(tmp_path, values + [b"\xf8\x07\x01" + data for data in values], ALL, 3)
     rows = connect().execute("SELECT value::VARCHAR, value_error FROM read_parquet(?)",
                              [files]).fetchall()

@@ -6,6 +6,7 @@
 
 #include <google/protobuf/descriptor.pb.h>
 #include <google/protobuf/dynamic_message.h>
+#include <google/protobuf/wire_format.h>
 #include <krc.h>
 
 #include <atomic>
@@ -47,6 +48,9 @@ struct krc_proto_message {
         bool has_presence = descriptor->has_presence(), is_map = descriptor->is_map();
         bool is_long = descriptor->cpp_type() == pb::FieldDescriptor::CPPTYPE_INT64 ||
                        descriptor->cpp_type() == pb::FieldDescriptor::CPPTYPE_UINT64;
+        bool is_repeated = descriptor->is_repeated();
+        int wire_type = pb::internal::WireFormat::WireTypeForFieldType(type);
+        const pb::OneofDescriptor *oneof = descriptor->real_containing_oneof();
         bool is_closed = has_closed_enum(descriptor);
         bool is_lax_string = type == pb::FieldDescriptor::TYPE_STRING && !requires_utf8(descriptor);
     };

@@ -8,6 +8,7 @@
 
 #include <chrono>
 #include <ctime>
+#include <utility>
 
 #include "base/utf8.h"
 #include "output/decode/protobuf/walk.hh"
@@ -26,6 +27,12 @@ void *allocate_block(size_t size)
 {
     spend(size);
     return ::operator new(size);
+}
+
+size_t memory_for(const Walk &walk)
+{
+    return 2 *
+           (walk.is_for_consumer() ? size_t{KRC_DECODED_MAX} : krc_decoded_max(walk.whole.size()));
 }
 
 /* The value of a field of `n`, or the one at index `i` if that is not -1. */
@@ -147,8 +154,7 @@ void spend(size_t bytes)
 
 /* ---- The walk -------------------------------------------------------------------------------- */
 
-/* A required field may be missing, as in Google's library for Python. */
-Node Walk::parse(const krc_proto_message &type, std::string_view bytes, int depth)
+pb::Message *Walk::new_message(const krc_proto_message &type)
 {
     if (!arena) {
         pb::ArenaOptions options;
@@ -158,10 +164,42 @@ Node Walk::parse(const krc_proto_message &type, std::string_view bytes, int dept
         options.block_dealloc = [](void *block, size_t) { ::operator delete(block); };
         arena.emplace(options);
     }
-    pb::Message *data = type.prototype().New(&*arena);
+    return type.prototype().New(&*arena);
+}
+
+/* A required field may be missing, as in Google's library for Python. */
+Node Walk::parse(const krc_proto_message &type, std::string_view bytes, int depth)
+{
+    pb::Message *data = new_message(type);
     if (!data->ParsePartialFromArray(bytes.data(), static_cast<int>(bytes.size())))
         throw Invalid{"the data is not a valid " + type.name};
     return {type, *data, depth};
+}
+
+/* For JSON, this throws what parsing the whole record throws. */
+void Walk::check_whole()
+{
+    if (!is_for_json() || std::exchange(is_checked, true))
+        return;
+    const size_t left = std::exchange(bytes_left, memory_for(*this));
+    Walk{visitor, root, whole, {}}.parse(root, whole, 0);
+    bytes_left = left;
+}
+
+/* As parse, for what the shortcut leaves to libprotobuf, whose limit of depth counts from the top. */
+Node Walk::parse_part(const krc_proto_message &type, std::string_view bytes, int depth)
+{
+    is_checked |= depth == 0;
+    if (is_for_json() && !is_checked) {
+        pb::io::CodedInputStream in(reinterpret_cast<const uint8_t *>(bytes.data()),
+                                    static_cast<int>(bytes.size()));
+        in.SetRecursionLimit(levels_left(depth));
+        pb::Message *data = new_message(type);
+        if (data->MergePartialFromCodedStream(&in) && in.ConsumedEntireMessage())
+            return {type, *data, depth};
+        check_whole();
+    }
+    return parse(type, bytes, depth);
 }
 
 void Walk::symbol(const pb::EnumDescriptor *type, int number) const
@@ -310,7 +348,7 @@ void Walk::any(const Node &n)
     std::string url = n.text(0), bytes = n.text(1);
     if (url.empty() && bytes.empty())
         return record(n, false);
-    const krc_proto_message *type = pool->named(url.substr(url.rfind('/') + 1));
+    const krc_proto_message *type = root.pool->named(url.substr(url.rfind('/') + 1));
     if (type == nullptr && is_for_consumer())
         return opaque(bytes, &url);
     if (type == nullptr)
@@ -387,13 +425,24 @@ void Walk::message(const Node &n)
     }
 }
 
+/* If the record as a whole is invalid, that is the reason, whichever part has failed first. */
+void Walk::record_data()
+{
+    try {
+        encoded(root, whole, 0);
+    } catch (...) {
+        check_whole();
+        throw;
+    }
+}
+
 bool visit_data(const krc_proto_message &message, krc_bytes data, krc_visitor *visitor)
 {
     alignas(std::max_align_t) char first_block[8192];
-    Walk walk{visitor, message.pool, first_block};
-    bytes_left = 2 * (walk.is_for_consumer() ? size_t{KRC_DECODED_MAX} : krc_decoded_max(data.len));
+    Walk walk{visitor, message, {reinterpret_cast<const char *>(data.data), data.len}, first_block};
+    bytes_left = memory_for(walk);
     try {
-        walk.encoded(message, {reinterpret_cast<const char *>(data.data), data.len}, 0);
+        walk.record_data();
     } catch (const Invalid &invalid) {
         throw Failure{invalid.why};
     }

@@ -36,6 +36,12 @@ struct Invalid {
 
 enum { DEPTH_MAX = 100 };
 
+/* How deep a message at this depth surely may nest.  libprotobuf also counts the entries of maps. */
+inline int levels_left(int depth)
+{
+    return DEPTH_MAX - 2 * (depth + 1);
+}
+
 krc_value timestamp_of(int64_t seconds, int nanos);
 std::string text_of(const krc_value &integer);
 
@@ -80,10 +86,12 @@ struct Node {
 
 struct Walk {
     krc_visitor *visitor;
-    const krc_proto_pool *pool; /* of the record's own message */
+    const krc_proto_message &root; /* the record's own message */
+    std::string_view whole;        /* the record's bytes */
     std::span<char> first_block;
     std::optional<pb::Arena> arena = {}; /* made when it is needed */
     bool has_unknown = false;
+    bool is_checked = false; /* libprotobuf has been given the whole record */
 
     bool is_typed() const
     {
@@ -93,12 +101,21 @@ struct Walk {
     {
         return visitor->dialect == KRC_DIALECT_CONSUMER;
     }
+    /* For the command's JSON, in which a record is valid only as a whole. */
+    bool is_for_json() const
+    {
+        return visitor->is_typed == nullptr && !is_for_consumer();
+    }
     bool has_defaults() const
     {
         return is_for_consumer() || is_typed();
     }
     void visit(const krc_value &value) const;
     Node parse(const krc_proto_message &type, std::string_view bytes, int depth);
+    Node parse_part(const krc_proto_message &type, std::string_view bytes, int depth);
+    pb::Message *new_message(const krc_proto_message &type);
+    void record_data();
+    void check_whole();
     void message(const Node &n);
     void typed(const Node &n);
     void canonical(const Node &n);

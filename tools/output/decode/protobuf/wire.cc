@@ -1,15 +1,15 @@
 /*
- * A shortcut for columns and consumers.  Serializers write a message's fields once, in the order of their
+ * A shortcut past libprotobuf's parser.  Serializers write a message's fields once, in the order of their
  * numbers.  Such a message is visited straight from its bytes, because reflection is slow.  All others
  * go to libprotobuf, which knows how repeats merge, and what is invalid.
  *
  *   field   varint (number << 3 | wire type); a varint, 8 bytes, 4 bytes, or a length and bytes
  */
-#include <google/protobuf/wire_format.h>
-
 #include <algorithm>
 #include <array>
 #include <bit>
+#include <numeric>
+#include <utility>
 
 #include "output/decode/protobuf/walk.hh"
 
@@ -60,9 +60,14 @@ struct Wire {
         if ((wire_type != Lite::WIRETYPE_FIXED64 && wire_type != Lite::WIRETYPE_FIXED32) ||
             !take_bytes(wire_type == Lite::WIRETYPE_FIXED64 ? 8 : 4))
             return false;
-        bits = 0;
-        for (size_t i = bytes.size(); i-- > 0;)
-            bits = bits << 8 | static_cast<uint8_t>(bytes[i]);
+        const auto *data = reinterpret_cast<const uint8_t *>(bytes.data());
+        uint32_t low = 0;
+        if (wire_type == Lite::WIRETYPE_FIXED64) {
+            pb::io::CodedInputStream::ReadLittleEndian64FromArray(data, &bits);
+        } else {
+            pb::io::CodedInputStream::ReadLittleEndian32FromArray(data, &low);
+            bits = low;
+        }
         return true;
     }
 
@@ -75,12 +80,7 @@ struct Wire {
 namespace
 {
 
-int wire_type_of(const Field &field)
-{
-    return pb::internal::WireFormat::WireTypeForFieldType(field.type);
-}
-
-bool is_plain(const krc_proto_message &type, Wire wire, const Walk &walk);
+bool is_plain(const krc_proto_message &type, Wire wire, const Walk &walk, bool has_defaults);
 
 /* proto2 counts a value that its enum lacks as an unknown field. */
 bool is_plain_field(const Field &field, const Wire &wire, const Walk &walk)
@@ -89,9 +89,9 @@ bool is_plain_field(const Field &field, const Wire &wire, const Walk &walk)
     if (field.is_closed)
         return wire.type() == Lite::WIRETYPE_VARINT &&
                f->enum_type()->FindValueByNumber(static_cast<int>(wire.bits)) != nullptr;
-    if (wire.type() == wire_type_of(field))
-        return !field.is_map ||
-               (walk.is_for_consumer() && is_plain(*field.message, {wire.bytes}, walk));
+    if (wire.type() == field.wire_type)
+        return !field.is_map || ((walk.is_for_consumer() || walk.is_for_json()) &&
+                                 is_plain(*field.message, {wire.bytes}, walk, true));
     return wire.type() == Lite::WIRETYPE_LENGTH_DELIMITED && f->is_packable();
 }
 
@@ -114,15 +114,14 @@ Place seek(const krc_proto_message &type, Place at, uint64_t number)
 /* Canonical JSON leaves it out. */
 bool is_default(const Field &field, const Wire &wire)
 {
-    if (field.descriptor->is_repeated())
-        return wire.type() != wire_type_of(field) && wire.bytes.empty();
+    if (field.is_repeated)
+        return wire.type() != field.wire_type && wire.bytes.empty();
     bool has_32_bits = wire.type() == Lite::WIRETYPE_VARINT && !field.is_long;
     return !field.has_presence && (has_32_bits ? wire.bits & UINT32_MAX : wire.bits) == 0;
 }
 
-bool is_plain(const krc_proto_message &type, Wire wire, const Walk &walk)
+bool is_plain(const krc_proto_message &type, Wire wire, const Walk &walk, bool has_defaults)
 {
-    const bool has_defaults = walk.has_defaults();
     auto place = type.by_number.begin();
     for (uint64_t last = 0, oneofs = 0; !wire.rest.empty(); last = wire.number()) {
         if (!wire.next())
@@ -133,9 +132,8 @@ bool is_plain(const krc_proto_message &type, Wire wire, const Walk &walk)
         if (at->number != wire.number() || !is_plain_field(*at, wire, walk) ||
             (!has_defaults && is_default(*at, wire)))
             return false;
-        const pb::OneofDescriptor *oneof = at->descriptor->real_containing_oneof();
-        uint64_t bit = oneof != nullptr ? uint64_t{1} << oneof->index() % 64 : 0;
-        if ((oneofs & bit) != 0 || (at->number == last && !at->descriptor->is_repeated()))
+        uint64_t bit = at->oneof != nullptr ? uint64_t{1} << at->oneof->index() % 64 : 0;
+        if ((oneofs & bit) != 0 || (at->number == last && !at->is_repeated))
             return false;
         oneofs |= bit;
     }
@@ -183,6 +181,18 @@ std::array<Wire, 2> two_fields_of(Wire wire)
     return fields;
 }
 
+/* An entry of a map.  A key that is no string is sorted by its text. */
+struct MapEntry {
+    std::string_view bytes, string_key;
+    std::string other_key;
+    Wire value;
+
+    std::string_view key() const
+    {
+        return other_key.empty() ? string_key : other_key;
+    }
+};
+
 } // namespace
 
 /* False: nothing was visited, because the time has no text. */
@@ -215,12 +225,12 @@ void Walk::plain_list(const Field &field, Wire &wire, int depth)
 {
     visit(value_of(KRC_VALUE_LIST));
     for (; wire.number() == field.number; wire.next()) {
-        if (wire.type() == wire_type_of(field)) {
+        if (wire.type() == field.wire_type) {
             plain_item(field, wire, depth);
             continue;
         }
         for (Wire packed{wire.bytes}; !packed.rest.empty(); plain_item(field, packed, depth))
-            if (!packed.take_value(wire_type_of(field)))
+            if (!packed.take_value(field.wire_type))
                 throw Failure{"the data is not a valid " +
                               std::string(field.descriptor->full_name())};
     }
@@ -231,20 +241,29 @@ void Walk::plain_list(const Field &field, Wire &wire, int depth)
 void Walk::plain_map(const Field &field, Wire &wire, int depth)
 {
     const krc_proto_message &type = *field.message;
-    std::map<std::string, std::string_view> entries;
+    std::vector<MapEntry> entries;
+    entries.reserve(8);
     for (; wire.number() == field.number; wire.next()) {
-        const Wire key = two_fields_of({wire.bytes})[0];
-        const krc_value value = scalar_of(type.fields[0].type, key);
-        std::string_view &entry =
-            entries[value.type == KRC_VALUE_STRING ? std::string(key.bytes) : text_of(value)];
-        if (!entry.empty())
-            parse(type, entry, depth); /* a replaced entry must be valid, too */
-        entry = wire.bytes;
+        const auto [key, value] = two_fields_of({wire.bytes});
+        const krc_value scalar = scalar_of(type.fields[0].type, key);
+        entries.push_back(
+            {wire.bytes, key.bytes, scalar.type == KRC_VALUE_STRING ? "" : text_of(scalar), value});
     }
+    std::vector<const MapEntry *> sorted(entries.size());
+    std::iota(sorted.begin(), sorted.end(), entries.data());
+    std::sort(sorted.begin(), sorted.end(), [](const MapEntry *a, const MapEntry *b) {
+        const int order = a->key().compare(b->key());
+        return order != 0 ? order < 0 : a < b;
+    });
+    for (size_t i = 1; i < sorted.size(); i++)
+        if (sorted[i - 1]->key() == sorted[i]->key()) /* a replaced entry must be valid, too */
+            parse_part(type, std::exchange(sorted[i - 1], nullptr)->bytes, depth + 1);
     visit(value_of(KRC_VALUE_MAP));
-    for (const auto &[key, entry] : entries) {
-        visit(value_of(KRC_VALUE_FIELD, key));
-        plain_item(type.fields[1], two_fields_of({entry})[1], depth);
+    for (const MapEntry *entry : sorted) {
+        if (entry == nullptr)
+            continue;
+        visit(value_of(KRC_VALUE_FIELD, entry->key()));
+        plain_item(type.fields[1], entry->value, depth);
     }
     visit(value_of(KRC_VALUE_END_MAP));
 }
@@ -255,7 +274,7 @@ void Walk::plain_field(const Field &field, Wire &wire, int depth)
     visit(value_of(KRC_VALUE_FIELD, field.name, field.index));
     if (field.is_map)
         return plain_map(field, wire, depth);
-    if (field.descriptor->is_repeated())
+    if (field.is_repeated)
         return plain_list(field, wire, depth);
     plain_item(field, wire, depth);
     wire.next();
@@ -281,10 +300,12 @@ void Walk::plain_record(const krc_proto_message &type, Wire wire, int depth)
     visit(value_of(KRC_VALUE_END_RECORD));
 }
 
-/* For a consumer, if the schema does not list the fields in the order of their numbers. */
+/* If the schema does not list the fields in the order of their numbers. */
 void Walk::reordered_record(const krc_proto_message &type, Wire wire, int depth)
 {
-    spend(type.fields.size() * sizeof(int32_t));
+    const bool with_defaults = has_defaults();
+    if (with_defaults)
+        spend(type.fields.size() * sizeof(int32_t));
     std::vector<Wire> starts(type.fields.size());
     for (Place at = type.by_number.begin(); wire.next();) {
         at = seek(type, at, wire.number());
@@ -293,7 +314,8 @@ void Walk::reordered_record(const krc_proto_message &type, Wire wire, int depth)
     }
     visit(value_of(KRC_VALUE_RECORD));
     for (const Field &each : type.fields)
-        if (Wire &start = starts[each.index]; start.tag != 0 || !each.has_presence)
+        if (Wire &start = starts[each.index];
+            start.tag != 0 || (with_defaults && !each.has_presence))
             plain_field(each, start, depth);
     visit(value_of(KRC_VALUE_END_RECORD));
 }
@@ -301,26 +323,28 @@ void Walk::reordered_record(const krc_proto_message &type, Wire wire, int depth)
 /* A column of JSON, such as that of a recursive message, has its fields in the schema's order. */
 bool Walk::has_shortcut(const krc_proto_message &type) const
 {
-    if (is_for_consumer())
+    if (is_for_consumer() || is_for_json())
         return type.form < Form::DURATION || type.form > Form::JSON;
     if (is_typed())
         return type.form == Form::FIELDS || type.form == Form::TIMESTAMP;
-    return type.form == Form::FIELDS && type.is_in_order && visitor->is_typed != nullptr;
+    return type.form == Form::FIELDS && type.is_in_order;
 }
 
 void Walk::encoded(const krc_proto_message &type, std::string_view bytes, int depth)
 {
     Wire wire{bytes};
+    if (levels_left(depth) <= 0)
+        check_whole();
     if (depth > DEPTH_MAX)
         return visit(value_of(KRC_VALUE_INVALID, "messages are nested too deep"));
-    if (!has_shortcut(type) || !is_plain(type, wire, *this))
-        return message(parse(type, bytes, depth));
+    if (!has_shortcut(type) || !is_plain(type, wire, *this, has_defaults()))
+        return message(parse_part(type, bytes, depth));
     if (type.form == Form::TIMESTAMP) {
         if (!plain_timestamp(wire))
-            message(parse(type, bytes, depth));
+            message(parse_part(type, bytes, depth));
     } else if (type.form == Form::WRAPPER) {
         plain_item(type.fields[0], two_fields_of(wire)[0], depth);
-    } else if (is_for_consumer() && !type.is_in_order) {
+    } else if ((is_for_consumer() || is_for_json()) && !type.is_in_order) {
         reordered_record(type, wire, depth);
     } else {
         plain_record(type, wire, depth);
