@@ -301,3 +301,23 @@ def test_many_ranges_of_numbers(topic, statement):
     fields = "optional int32 a = 1; optional int32 b = 20001;"
     with_file(topic, "PROTOBUF", f'syntax = "proto2"; message M {{ {fields} {ranges} }}')
     assert krc("read", "-d", topic.logs, *topic.decode, timeout=600).stdout == b'{"a":1}\n'
+
+
+def test_members_of_a_large_object(topic, declare):
+    """Such objects have an index, in which two objects may have the same names."""
+    numbers, texts = ({f"f{i}": type for i in range(100)} for type in (INTEGER, STRING))
+    links = {name: {"$ref": f"#/$defs/{name}"} for name in texts}
+    schema = object_of(a=object_of(**numbers), b=object_of(**links)) | {"$defs": texts}
+    value = {"a": dict.fromkeys(numbers, 1), "b": dict.fromkeys(texts, "x")}
+    assert topic.write([declare(schema)(value)]).replay("-q", "--portable") == ""
+    assert query(topic, "value") == [value]
+
+
+def test_too_many_properties(topic):
+    encode = in_file(topic, object_of(**{f"f{i}": INTEGER for i in range(25_000)}))
+    assert "they are more than 4000" in topic.write([encode({})]).replay(status=2)
+
+
+def test_a_file_that_is_too_large(topic):
+    encode = in_file(topic, A | {"description": "x" * 2**20})
+    assert "larger than 1048576 bytes" in topic.write([encode({})]).replay(status=None)

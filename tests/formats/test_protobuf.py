@@ -234,10 +234,18 @@ def test_a_descriptor_in_the_registry(tmp_path):
     ('import "b.proto"; message A { optional B b = 1; }', 'The import "b.proto" was not found'),
     ("message A {" * 100_000, "nested more than 32 deep"),
     ("".join(f"message A{i} {{ optional A{i + 1} a = 1; }}" for i in range(30_000)) +
-     "message A30000 {}", "more than 2000 messages")], ids=range(4))
+     "message A30000 {}", "more than 2000 messages"),
+    ("message A {}" * 2001 + "which is not parsed", "more than 2000 messages")], ids=range(5))
 def test_schemas_that_cannot_be_read(tmp_path, text, why):
     error, = by_registry(tmp_path, text, [b"\0"])
     assert error.startswith("cannot use schema 7: ") and why in error
+
+
+def test_a_file_that_is_too_large(tmp_path):
+    (path := tmp_path / "a.proto").write_text("message A {}" + " " * 2**24)
+    logs = write_log(tmp_path / "logs", [Record(b"")])
+    result = krc("read", "-d", logs, "--decode", f"value=bare-protobuf:{path}:A", status=None)
+    assert b"a.proto has more than 16 MiB" in result.stderr
 
 
 def test_limits_of_depth_and_size(tmp_path):
@@ -248,7 +256,8 @@ def test_limits_of_depth_and_size(tmp_path):
     for _ in range(200):
         deep = nested(1, nested(15, bytes(100)) + deep)
         packed = nested(1, b"x/google.protobuf.Any") + nested(2, packed)
-    values = [deep, nested(2, packed), nested(1, b"") * 400_000, nested(2, nested(1, b"x/B"))]
+    swollen = field(2000, 1) + nested(1, b"") * 400_000  # libprotobuf gets it, for its first field
+    values = [deep, nested(2, packed), swollen, nested(2, nested(1, b"x/B"))]
     assert by_registry(tmp_path, text, [b"\0" + value for value in values]) == [
         "the data is not a valid A", "messages are nested too deep",
         "the data has too many values for its size",

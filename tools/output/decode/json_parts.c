@@ -191,7 +191,7 @@ void krc_parts_gather(struct krc_schema_reading *r, struct krc_json_parts *parts
 static struct krc_subschema declaration(struct krc_subschema part, const char *keyword,
                                         const char *name)
 {
-    return name != NULL ? below(below(part, keyword), name) : below(part, keyword);
+    return name != NULL ? krc_subschema_member(below(part, keyword), name) : below(part, keyword);
 }
 
 /* If only parts that may not apply declare it, it has any of their types.  If only one does, that is

@@ -9,15 +9,54 @@
 #include <stdlib.h>
 
 #include "base/bytes.h"
+#include "base/index.h"
 #include "consumer/config/config.h"
+#include "output/decode/fingerprint.h"
 
 enum { SCHEMA_FILES_MAX = 1000 };
+enum { INDEXED_MEMBERS_MIN = 32 }; /* a smaller object is searched from its start */
 
 struct krc_json_documents {
     struct krc_json_documents *next;
     struct krc_json *root;
+    struct krc_index members; /* of the large objects, by member_key */
     char name[];
 };
+
+static uint64_t member_key(const struct krc_json *object, const char *name)
+{
+    return krc_fingerprint(KRC_FINGERPRINT_EMPTY, name, strlen(name)) + object->at;
+}
+
+static bool is_indexed(const struct krc_json *node)
+{
+    return krc_json_is(node, KRC_JSON_OBJECT) && node->count >= INDEXED_MEMBERS_MIN;
+}
+
+/* Of several members with one key, the first is kept. */
+static int index_members(struct krc_index *index, const struct krc_json *node, krc_error *error)
+{
+    for (const struct krc_json *member = node->first; member != NULL; member = member->next) {
+        KRC_TRY(index_members(index, member, error));
+        if (!is_indexed(node) || member->name == NULL)
+            continue;
+        uint64_t key = member_key(node, member->name);
+        if (krc_index_find(index, key) == NULL)
+            KRC_TRY(krc_index_put(index, key, (void *)(uintptr_t)member, error));
+    }
+    return KRC_OK;
+}
+
+struct krc_subschema krc_subschema_member(struct krc_subschema at, const char *name)
+{
+    if (is_indexed(at.node)) {
+        const struct krc_json *found =
+            krc_index_find(&at.document->members, member_key(at.node, name));
+        if (found == NULL || strcmp(found->name, name) == 0)
+            return (struct krc_subschema){found, at.document};
+    }
+    return (struct krc_subschema){krc_json_member(at.node, name), at.document};
+}
 
 int krc_json_documents_add(struct krc_json_documents **all, const char *name, const char *text,
                            krc_error *error)
@@ -31,7 +70,7 @@ int krc_json_documents_add(struct krc_json_documents **all, const char *name, co
     KRC_TRY(krc_json_parse(&added->root, krc_bytes_of(text), error));
     if (added->root->type != KRC_JSON_OBJECT && added->root->type != KRC_JSON_TRUE)
         return krc_fail(error, KRC_E_CORRUPT, "it is not an object");
-    return KRC_OK;
+    return index_members(&added->members, added->root, error);
 }
 
 void krc_json_documents_free(struct krc_json_documents *all)
@@ -39,6 +78,7 @@ void krc_json_documents_free(struct krc_json_documents *all)
     for (struct krc_json_documents *next; all != NULL; all = next) {
         next = all->next;
         krc_json_free(all->root);
+        krc_index_free(&all->members);
         free(all);
     }
 }
@@ -90,7 +130,7 @@ static const struct krc_json_documents *find_document(struct krc_schema_reading 
 }
 
 /* RFC 6901, in the fragment of a URL.  Overwrites the token. */
-static const struct krc_json *follow_token(const struct krc_json *node, char *token)
+static const struct krc_json *follow_token(struct krc_subschema from, char *token)
 {
     char *out = token;
     for (const char *at = token; *at != '\0'; at++, out++)
@@ -103,10 +143,10 @@ static const struct krc_json *follow_token(const struct krc_json *node, char *to
             *out = *at;
         }
     *out = '\0';
-    const struct krc_json *item = krc_json_items(node);
+    const struct krc_json *item = krc_json_items(from.node);
     for (long index = strtol(token, NULL, 10); item != NULL && index > 0; index--)
         item = item->next;
-    return item != NULL ? item : krc_json_member(node, token);
+    return item != NULL ? item : krc_subschema_member(from, token).node;
 }
 
 /* The path that a URL stands for; else the reference as it is. */
@@ -140,7 +180,7 @@ resolve_reference(struct krc_schema_reading *r, struct krc_subschema at, bool ta
     if (at.document == NULL || (rest != NULL && *strsep(&rest, "/") != '\0' /* an anchor */))
         return (struct krc_subschema){0};
     for (at.node = at.document->root; rest != NULL;)
-        at.node = follow_token(at.node, strsep(&rest, "/"));
+        at.node = follow_token(at, strsep(&rest, "/"));
     return at;
 }
 

@@ -23,6 +23,9 @@ struct krc_subschema {
 
 struct krc_subschema krc_json_document_root(const struct krc_json_documents *document);
 
+/* As krc_json_member, but it stays quick in an object with thousands of members. */
+struct krc_subschema krc_subschema_member(struct krc_subschema at, const char *name);
+
 /* The state of reading a schema.  It remembers its first failure. */
 struct krc_schema_reading {
     struct krc_json_documents *documents;

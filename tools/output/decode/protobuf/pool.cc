@@ -11,7 +11,7 @@
 namespace
 {
 
-enum { FILE_BYTES_MAX = 16 << 20, IMPORT_DEPTH_MAX = 64, MESSAGES_MAX = 2000 };
+enum { FILE_BYTES_MAX = 16 << 20, IMPORT_DEPTH_MAX = 64 };
 
 struct FirstBuildError : pb::DescriptorPool::ErrorCollector {
     std::string text;
@@ -160,8 +160,7 @@ krc_proto_message *krc_proto_pool::learn(const pb::Descriptor *descriptor)
     krc_proto_message &message = at->second;
     if (!is_new)
         return &message;
-    if (++message_count > MESSAGES_MAX)
-        throw Failure{"it has more than 2000 messages"};
+    check_message_count(++message_count);
     message.pool = this;
     message.descriptor = descriptor;
     message.name = descriptor->full_name();
@@ -273,6 +272,7 @@ const pb::FileDescriptor *krc_proto_pool::build(pb::FileDescriptorProto file, in
     const pb::FileDescriptor *built = descriptors.FindFileByName(file.name());
     if (built == nullptr) {
         FirstBuildError error;
+        check_message_count(static_cast<size_t>(file.message_type_size()));
         for (const std::string &name : file.dependency())
             import(name, depth + 1);
         pb::FileDescriptorProto simpler = file;

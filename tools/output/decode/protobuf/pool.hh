@@ -100,6 +100,12 @@ struct krc_proto_pool {
     std::string missing_imports;
 };
 
+inline void check_message_count(size_t count)
+{
+    if (count > 2000)
+        throw Failure{"it has more than 2000 messages"};
+}
+
 /* text.cc.  Options that do not matter for decoding are dropped. */
 pb::FileDescriptorProto parse_proto(const std::string &name, const std::string &text);
 

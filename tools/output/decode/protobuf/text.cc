@@ -18,17 +18,24 @@ struct FirstError : pb::io::ErrorCollector {
     }
 };
 
-/* The parser recurses without a limit. */
-void check_depth(const std::string &name, const std::string &text)
+/* The parser recurses without a limit, and needs several kilobytes for each message. */
+void check_size(const std::string &name, const std::string &text)
 {
     enum { DEPTH_MAX = 32 };
     FirstError ignored;
     pb::io::ArrayInputStream input(text.data(), static_cast<int>(text.size()));
     pb::io::Tokenizer tokens(&input, &ignored);
+    size_t messages = 0;
+    bool is_after_name = false;
     for (int depth = 0; tokens.Next();) {
-        depth += (tokens.current().text == "{") - (depth > 0 && tokens.current().text == "}");
+        const std::string &token = tokens.current().text;
+        depth += (token == "{") - (depth > 0 && token == "}");
         if (depth > DEPTH_MAX)
             throw Failure{name + " is nested more than 32 deep"};
+        if (is_after_name && token == "{")
+            check_message_count(++messages);
+        is_after_name = tokens.previous().text == "message" &&
+                        tokens.current().type == pb::io::Tokenizer::TYPE_IDENTIFIER;
     }
 }
 
@@ -73,7 +80,7 @@ void drop_options(pb::Message &part)
 
 pb::FileDescriptorProto parse_proto(const std::string &name, const std::string &text)
 {
-    check_depth(name, text);
+    check_size(name, text);
     FirstError error;
     pb::io::ArrayInputStream input(text.data(), static_cast<int>(text.size()));
     pb::io::Tokenizer tokens(&input, &error);
