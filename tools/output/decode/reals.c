@@ -337,13 +337,57 @@ char *krc_put_real(char out[KRC_REAL_TEXT_SIZE], double number, bool is_float)
     return put_fixed_point(out, (uint64_t)abs(first), abs(first) < 100 ? 2 : 3, 0);
 }
 
+static inline double nearest_multiple(double number, double unit, double inverse)
+{
+    const double shift = 0x1p52; /* adding it rounds to an integer */
+    return (number * inverse + shift - shift) * unit;
+}
+
+/*
+ * round_real and krc_nearest_double for a usual float, three times as fast, because vectors have
+ * thousands of them.  A double holds the float's nine digits with an error below 1e-6 of the last one.
+ */
+static bool widen_float_quickly(double number, double *printed)
+{
+    static const double powers[] = {1e0,  1e1,  1e2,  1e3,  1e4,  1e5,  1e6,  1e7,
+                                    1e8,  1e9,  1e10, 1e11, 1e12, 1e13, 1e14, 1e15,
+                                    1e16, 1e17, 1e18, 1e19, 1e20, 1e21, 1e22};
+    const double size = fabs(number), doubt = 1e-5;
+    uint64_t bits;
+    memcpy(&bits, &size, sizeof bits);
+    if (FLT_EVAL_METHOD != 0 || !(size >= 1e-13 && size < 1e6) || bits << (64 - STORED_BITS) == 0)
+        return false;
+    int power = FLT_DECIMAL_DIG - 1 - (((int)(bits >> STORED_BITS) - EXPONENT_BIAS) * 78913 >> 18);
+    power -= size * powers[power] >= 1e9;
+    double half_step; /* half of the distance to the next float */
+    bits = ((bits >> STORED_BITS) - FLT_MANT_DIG) << STORED_BITS;
+    memcpy(&half_step, &bits, sizeof bits);
+    const double scaled = size * powers[power], reach = half_step * powers[power];
+    const double rounded[] = {nearest_multiple(scaled, 1000, 1e-3),
+                              nearest_multiple(scaled, 100, 1e-2),
+                              nearest_multiple(scaled, 10, 1e-1), nearest_multiple(scaled, 1, 1)};
+    /* More digits are never farther away, so this counts the precisions that are too low. */
+    int surely_far = 0, maybe_far = 0;
+#pragma GCC unroll 3
+    for (int i = 0; i < 3; i++) {
+        surely_far += fabs(rounded[i] - scaled) > reach + doubt;
+        maybe_far += fabs(rounded[i] - scaled) > reach - doubt;
+    }
+    *printed = __builtin_copysign(rounded[surely_far] / powers[power], number);
+    return surely_far == maybe_far &&
+           fabs(rounded[surely_far] - scaled) < powers[3 - surely_far] / 2 - doubt;
+}
+
 struct krc_value krc_real_as_printed(double number, bool is_float)
 {
+    double printed;
     if (!isfinite(number))
         return (struct krc_value){KRC_VALUE_STRING, .bytes = krc_bytes_of(name_of_special(number))};
     bool may_be_integer = fabs(number) < 1e17 && number == (double)(int64_t)number;
     if (!may_be_integer && !is_float)
         return (struct krc_value){KRC_VALUE_DOUBLE, .real = number};
+    if (!may_be_integer && widen_float_quickly(number, &printed))
+        return (struct krc_value){KRC_VALUE_DOUBLE, .real = printed};
     struct rounded_real r = round_real(number, is_float);
     if (may_be_integer && !needs_exponent(r))
         return (struct krc_value){KRC_VALUE_INTEGER, .integer = (int64_t)number};

@@ -107,6 +107,15 @@ START_TEST(random_numbers)
 }
 END_TEST
 
+/* These take a way of their own into Python. */
+START_TEST(floats_of_usual_size)
+{
+    const union real_bits first = {.narrow = 1e-14F}, last = {.narrow = 1e7F};
+    for (uint32_t bits = first.narrow_bits; bits < last.narrow_bits; bits += 9973)
+        check_printing((union real_bits){.narrow_bits = bits}.narrow, true);
+}
+END_TEST
+
 /* Numbers with few bits after the point are often exactly between two roundings. */
 START_TEST(ties)
 {
@@ -120,6 +129,7 @@ END_TEST
 
 int main(void)
 {
-    const TTest *const tests[] = {powers_of_two_and_ten, random_numbers, ties};
+    const TTest *const tests[] = {powers_of_two_and_ten, random_numbers, floats_of_usual_size,
+                                  ties};
     return run_tests("decode: reals", tests, sizeof tests / sizeof *tests, NULL, NULL);
 }
