@@ -55,8 +55,9 @@ struct krc_sink {
     int64_t uncommitted;   /* bytes of output since the last commit */
     int64_t filtered;      /* how many of the history's delivered records the filter has dropped */
     struct krc_sink *next; /* the next sink in the same commit */
-    /* For a SQLite table: the store's open transaction has rows from this sink. */
-    bool in_transaction;
+    /* For a SQLite table: the rows that the next commit inserts. */
+    struct krc_buffer rows;
+    int64_t row_count;
     struct krc_sink_sample {
         int64_t records, since_ms;
     } sample; /* for files: the throughput sample of the next commit */
@@ -80,7 +81,7 @@ struct krc_sink {
 #define KRC_OPTIONAL(function, ...) ((function) != NULL ? (function)(__VA_ARGS__) : 0)
 
 struct krc_sink_ops {
-    /* The output is in the store's own SQLite file, so only one sink may write at a time. */
+    /* The output is in the store's own SQLite file, and waits in memory for its commit. */
     bool is_in_store;
     /* Each commit finishes the current files, so commits must be rare. */
     bool commit_ends_files;

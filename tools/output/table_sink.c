@@ -1,6 +1,7 @@
 /*
- * The sink of a SQLite table.  The table is in the store's file, so its rows are committed by the
- * transaction that stores the position, and nothing has to be prepared or recovered.
+ * The sink of a SQLite table.  The table is in the store's file, so its rows are inserted by the
+ * transaction that stores the position, and nothing has to be prepared or recovered.  Until then they
+ * wait in memory, which lets partitions take turns without a commit.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -12,7 +13,8 @@
 #include "output/output.h"
 
 enum { ROWS_MAX = 32 };
-enum { ROW_BYTES = 64 }; /* without key, value and headers: an estimate */
+enum { ROW_BYTES = 64 };         /* without key, value and headers: an estimate */
+enum { WAITING_MAX = 16 << 20 }; /* bytes of one partition, whatever commit.interval.bytes is */
 
 /* One statement inserts many rows, because SQLite then searches its tree once for all of them. */
 struct krc_table {
@@ -28,18 +30,36 @@ struct krc_table {
     "TEXT," more " PRIMARY KEY(topic,partition,history,offset)) WITHOUT ROWID"
 #define DECODED_COLUMNS " key_json TEXT, key_error TEXT, value_json TEXT, value_error TEXT,"
 
-/* The parameters that all rows have in common, and those of each. */
-enum { TOPIC = 1, PARTITION, HISTORY, TIMESTAMP_TYPE, FIRST_ROW };
-enum { OFFSET, TIMESTAMP, LEADER_EPOCH, KEY, VALUE, HEADERS, PER_ROW };
-enum { KEY_JSON = FIRST_ROW + PER_ROW, VALUE_JSON = KEY_JSON + 2 }; /* each with its error */
+/* The parameters that all rows have in common, and those of each row. */
+enum { TOPIC = 1, PARTITION, HISTORY, FIRST_ROW };
+enum { OFFSET, TIMESTAMP, TIMESTAMP_TYPE, LEADER_EPOCH, FIRST_CELL };
+
+/* The columns of variable length.  Only a table of decoded records has those from KEY_JSON on. */
+enum { KEY, VALUE, HEADERS, KEY_JSON, KEY_ERROR, VALUE_JSON, VALUE_ERROR, CELLS };
+
+/* A row in a sink's `rows`, where the bytes of its cells follow it. */
+struct waiting_row {
+    int64_t offset, timestamp_ms;
+    int32_t leader_epoch;
+    enum krc_timestamp_type timestamp_type;
+    int64_t lengths[CELLS]; /* -1: NULL */
+};
+
+static int cell_count(const struct krc_output *out)
+{
+    return out->decoder != NULL ? CELLS : KEY_JSON;
+}
 
 static bool prepare_insert(const struct krc_output *out, int rows)
 {
-    char sql[64 + 32 * ROWS_MAX];
-    char *end = stpcpy(sql, "INSERT INTO records VALUES(?1,?2,?3,?5,?,?4,?,?,?,?");
-    end = stpcpy(end, out->decoder != NULL ? ",?,?,?,?)" : ")");
-    for (int i = 1; i < rows; i++)
-        end = stpcpy(end, ",(?1,?2,?3,?,?,?4,?,?,?,?)");
+    char sql[64 + 40 * ROWS_MAX];
+    char *end = stpcpy(sql, "INSERT INTO records VALUES");
+    for (int i = 0; i < rows; i++) {
+        end = stpcpy(end, i == 0 ? "(?1,?2,?3" : ",(?1,?2,?3");
+        for (int column = 0; column < FIRST_CELL + cell_count(out); column++)
+            end = stpcpy(end, ",?");
+        end = stpcpy(end, ")");
+    }
     return sqlite3_prepare_v3(krc_store_connection(out->db), sql, -1, SQLITE_PREPARE_PERSISTENT,
                               &out->table->inserts[rows], NULL) == SQLITE_OK;
 }
@@ -85,6 +105,74 @@ static void stop(struct krc_output *out)
     free(out->table);
 }
 
+/* ---- Rows that wait for their commit --------------------------------------------------------- */
+
+static int keep_row(struct krc_sink *sink, struct waiting_row *row,
+                    const struct krc_bytes cells[CELLS], krc_error *error)
+{
+    for (int i = 0; i < CELLS; i++)
+        row->lengths[i] = cells[i].data != NULL ? (int64_t)cells[i].len : -1;
+    KRC_TRY(krc_buffer_append(&sink->rows, row, sizeof *row, error));
+    for (int i = 0; i < CELLS; i++) {
+        KRC_TRY(krc_buffer_append(&sink->rows, cells[i].data, cells[i].len, error));
+        sink->uncommitted += (int64_t)cells[i].len;
+    }
+    sink->uncommitted += ROW_BYTES;
+    sink->row_count++;
+    return KRC_OK;
+}
+
+static void set_decoded(struct krc_bytes *json_and_error, const struct krc_decoded_field *field)
+{
+    if (field->outcome != KRC_NOT_DECODED)
+        json_and_error[field->outcome == KRC_UNDECODABLE] =
+            (struct krc_bytes){field->text.data, field->text.len};
+}
+
+static int write_rows(struct krc_sink *sink, struct krc_item *item, krc_error *error)
+{
+    struct krc_field_decoder *decoder = sink->output->decoder;
+    struct krc_buffer *headers = &sink->output->table->headers;
+    struct krc_record record;
+    int rc;
+    while ((rc = krc_sink_next_record(sink, item, &record, error)) == 1) {
+        headers->len = 0;
+        KRC_TRY(krc_json_headers(headers, &record, false, error));
+        struct krc_bytes cells[CELLS] = {record.key, record.value, {headers->data, headers->len}};
+        if (decoder != NULL) {
+            KRC_TRY(krc_decode_to_json(decoder, sink->place, &record, sink->decoded, error));
+            set_decoded(&cells[KEY_JSON], &sink->decoded->key);
+            set_decoded(&cells[VALUE_JSON], &sink->decoded->value);
+        }
+        struct waiting_row row = {record.offset, record.timestamp_ms, record.leader_epoch,
+                                  .timestamp_type =
+                                      (enum krc_timestamp_type)item->records.timestamp_type};
+        KRC_TRY(keep_row(sink, &row, cells, error));
+    }
+    return rc;
+}
+
+static enum krc_commit_reason due(const struct krc_sink *sink, const struct krc_item *next)
+{
+    return next == NULL && sink->uncommitted >= WAITING_MAX ? KRC_COMMIT_SIZE : KRC_COMMIT_NOT_DUE;
+}
+
+static void drop_rows(struct krc_sink *sink)
+{
+    krc_buffer_free(&sink->rows);
+    sink->row_count = 0;
+}
+
+static int publish(struct krc_sink *sinks, krc_error *error)
+{
+    (void)error;
+    for (struct krc_sink *sink = sinks; sink != NULL; sink = sink->next)
+        drop_rows(sink);
+    return KRC_OK;
+}
+
+/* ---- Inserting ------------------------------------------------------------------------------- */
+
 static bool bind_number(sqlite3_stmt *s, int i, int64_t number)
 {
     return sqlite3_bind_int64(s, i, number) == SQLITE_OK;
@@ -95,104 +183,56 @@ static bool bind_text(sqlite3_stmt *s, int i, const char *text, size_t len)
     return sqlite3_bind_text64(s, i, text, len, SQLITE_STATIC, SQLITE_UTF8) == SQLITE_OK;
 }
 
-/* Null bytes are bound as NULL, empty ones as an empty blob. */
-static bool bind_bytes(sqlite3_stmt *s, int i, struct krc_bytes bytes)
+/* Moves `rest` past the row.  Parameters that are not bound are NULL. */
+static bool bind_row(sqlite3_stmt *s, int at, const uint8_t **rest)
 {
-    return sqlite3_bind_blob64(s, i, bytes.data, bytes.len, SQLITE_STATIC) == SQLITE_OK;
+    struct waiting_row row;
+    memcpy(&row, *rest, sizeof row);
+    *rest += sizeof row;
+    const char *type = krc_timestamp_type_name(row.timestamp_type);
+    bool bound = bind_number(s, at + OFFSET, row.offset) &&
+                 bind_number(s, at + TIMESTAMP, row.timestamp_ms) &&
+                 bind_text(s, at + TIMESTAMP_TYPE, type, strlen(type)) &&
+                 (row.leader_epoch < 0 || bind_number(s, at + LEADER_EPOCH, row.leader_epoch));
+    for (int i = 0; bound && i < CELLS; i++) {
+        if (row.lengths[i] < 0)
+            continue;
+        size_t len = (size_t)row.lengths[i];
+        bound = i >= HEADERS ? bind_text(s, at + FIRST_CELL + i, (const char *)*rest, len)
+                             : sqlite3_bind_blob64(s, at + FIRST_CELL + i, *rest, len,
+                                                   SQLITE_STATIC) == SQLITE_OK;
+        *rest += len;
+    }
+    return bound;
 }
 
-/* SQLite copies the headers, because the next row uses the same buffer. */
-static bool bind_row(sqlite3_stmt *s, int at, const struct krc_record *record,
-                     const struct krc_buffer *headers)
-{
-    return bind_number(s, at + OFFSET, record->offset) &&
-           bind_number(s, at + TIMESTAMP, record->timestamp_ms) &&
-           (record->leader_epoch < 0 ? sqlite3_bind_null(s, at + LEADER_EPOCH) == SQLITE_OK
-                                     : bind_number(s, at + LEADER_EPOCH, record->leader_epoch)) &&
-           bind_bytes(s, at + KEY, record->key) && bind_bytes(s, at + VALUE, record->value) &&
-           (record->header_count == 0
-                ? bind_text(s, at + HEADERS, "[]", 2)
-                : sqlite3_bind_text64(s, at + HEADERS, (const char *)headers->data, headers->len,
-                                      SQLITE_TRANSIENT, SQLITE_UTF8) == SQLITE_OK);
-}
-
-/* Parameters that are not bound are NULL. */
-static bool bind_field(sqlite3_stmt *s, int at, const struct krc_decoded_field *field,
-                       int64_t *bytes)
-{
-    if (field->outcome == KRC_NOT_DECODED)
-        return true;
-    *bytes += (int64_t)field->text.len;
-    return bind_text(s, field->outcome == KRC_DECODED ? at : at + 1, (const char *)field->text.data,
-                     field->text.len);
-}
-
-static int insert(struct krc_sink *sink, const char *timestamp_type,
-                  const struct krc_record *records, int count, krc_error *error)
+static int insert(const struct krc_sink *sink, const uint8_t **rest, int count, krc_error *error)
 {
     const struct krc_output *out = sink->output;
     const struct krc_topic_partition *place = sink->place;
-    struct krc_buffer *headers = &out->table->headers;
-    int64_t *bytes = &sink->uncommitted;
     if (out->table->inserts[count] == NULL && !prepare_insert(out, count))
         return krc_store_fail(out->db, error, "insert a record");
     sqlite3_stmt *s = out->table->inserts[count];
-    int rc = KRC_OK;
     /* an unbound value (too large for SQLite) must not be inserted as NULL */
     bool bound = bind_text(s, TOPIC, place->topic, strlen(place->topic)) &&
                  bind_number(s, PARTITION, place->partition) &&
-                 bind_number(s, HISTORY, sink->at.history) &&
-                 bind_text(s, TIMESTAMP_TYPE, timestamp_type, strlen(timestamp_type)) &&
-                 bind_field(s, KEY_JSON, &sink->decoded->key, bytes) &&
-                 bind_field(s, VALUE_JSON, &sink->decoded->value, bytes);
-    for (int i = 0; bound && rc >= 0 && i < count; i++) {
-        headers->len = 0;
-        rc = krc_json_headers(headers, &records[i], false, error);
-        *bytes += (int64_t)(ROW_BYTES + records[i].key.len + records[i].value.len + headers->len);
-        bound = bind_row(s, FIRST_ROW + i * PER_ROW, &records[i], headers);
-    }
-    if (rc >= 0 && (!bound || sqlite3_step(s) != SQLITE_DONE))
-        rc = krc_store_fail(out->db, error, "insert a record");
+                 bind_number(s, HISTORY, sink->at.history);
+    for (int i = 0; bound && i < count; i++)
+        bound = bind_row(s, FIRST_ROW + i * (FIRST_CELL + cell_count(out)), rest);
+    int rc = bound && sqlite3_step(s) == SQLITE_DONE
+                 ? KRC_OK
+                 : krc_store_fail(out->db, error, "insert a record");
     sqlite3_reset(s);
-    sqlite3_clear_bindings(s); /* frees the copies */
+    sqlite3_clear_bindings(s);
     return rc;
 }
 
-/* Decoded records are inserted one by one, because the next one uses the same buffers. */
-static int write_rows(struct krc_sink *sink, struct krc_item *item, krc_error *error)
+static int insert_rows(const struct krc_sink *sink, krc_error *error)
 {
-    const char *type =
-        krc_timestamp_type_name((enum krc_timestamp_type)item->records.timestamp_type);
-    struct krc_field_decoder *decoder = sink->output->decoder;
-    struct krc_record records[ROWS_MAX];
-    if (!sink->in_transaction)
-        KRC_TRY(krc_store_begin(sink->output->db, error));
-    sink->in_transaction = true;
-    for (;;) {
-        int count = 0, rc = 0;
-        while (count < (decoder != NULL ? 1 : ROWS_MAX) &&
-               (rc = krc_sink_next_record(sink, item, &records[count], error)) == 1)
-            count++;
-        if (count == 0 || rc < 0)
-            return rc;
-        if (decoder != NULL)
-            KRC_TRY(krc_decode_to_json(decoder, sink->place, records, sink->decoded, error));
-        KRC_TRY(insert(sink, type, records, count, error));
-    }
-}
-
-static int publish(struct krc_sink *sink, krc_error *error)
-{
-    (void)error;
-    sink->in_transaction = false;
+    const uint8_t *rest = sink->rows.data;
+    for (int64_t left = sink->row_count; left > 0; left -= ROWS_MAX)
+        KRC_TRY(insert(sink, &rest, (int)krc_least(left, ROWS_MAX), error));
     return KRC_OK;
-}
-
-static void close_sink(struct krc_sink *sink)
-{
-    if (sink->in_transaction)
-        krc_store_rollback(sink->output->db);
-    sink->in_transaction = false;
 }
 
 /* Of all histories. */
@@ -234,7 +274,9 @@ const struct krc_sink_ops krc_table_sink = {
     .start = start,
     .stop = stop,
     .withdraw = withdraw,
-    .close = close_sink,
+    .close = drop_rows,
     .write = write_rows,
+    .due = due,
+    .store = insert_rows,
     .publish = publish,
 };

@@ -101,8 +101,7 @@ static int take_samples(struct krc_store *db, const struct krc_commit *first, kr
 /* `first`: NULL to store the cluster only. */
 static int put_all(struct krc_output *out, const struct krc_commit *first, krc_error *error)
 {
-    if (first == NULL || !first->sink->in_transaction)
-        KRC_TRY(krc_store_begin(out->db, error));
+    KRC_TRY(krc_store_begin(out->db, error));
     int rc = put_cluster(out, error);
     for (const struct krc_commit *commit = first; rc >= 0 && commit != NULL; commit = commit->next)
         rc = put(out, commit, error);

@@ -130,8 +130,7 @@ int krc_writer_commit(struct krc_partition_writer *writer, krc_error *error) KRC
 bool krc_writer_has_uncommitted(const struct krc_partition_writer *writer);
 
 /* Whether krc_writers_commit can commit this partition together with others.  A member's commits
- * are decided one by one, as are those in a bucket, and a SQLite transaction has rows of one
- * partition. */
+ * are decided one by one, as are those in a bucket. */
 bool krc_writer_shares_commits(const struct krc_partition_writer *writer);
 
 /* Commits what several writers have written, with one transaction.  A failure is kept in each

@@ -191,16 +191,19 @@ static int failed_before(const struct krc_partition_writer *writer, krc_error *e
     return writer->rc;
 }
 
-/* The store's transaction holds rows of one partition, so this commits another partition's first.
- * If that fails, the failure is that partition's, reported when its turn comes. */
-static void become_writer(struct krc_partition_writer *writer)
+/* The rows of a table wait in memory, so a partition that exceeds its share of that memory commits
+ * when another's turn begins.  A failure is that partition's, and is reported at its next turn. */
+static void begin_turn(struct krc_partition_writer *writer)
 {
-    struct krc_partition_writer *before = writer->run->inserting;
-    if (!writer->run->output.kind.sink->is_in_store || before == writer)
+    enum { ALL_ROWS_BYTES = 8 << 20 };
+    struct krc_replay_run *run = writer->run;
+    struct krc_partition_writer *before = run->inserting;
+    if (!run->output.kind.sink->is_in_store || before == writer)
         return;
-    if (before != NULL && krc_writer_commit(before, NULL) < 0)
-        krc_sink_close(&before->sink);
-    writer->run->inserting = writer;
+    if (before != NULL && !before->is_done &&
+        before->sink.uncommitted > ALL_ROWS_BYTES / (int64_t)run->writers)
+        (void)!krc_writer_commit(before, NULL);
+    run->inserting = writer;
 }
 
 static void announce(struct krc_partition_writer *writer, const struct krc_commit_position *point)
@@ -215,7 +218,6 @@ static int commit(struct krc_partition_writer *writer, enum krc_commit_reason re
     if (reason == KRC_COMMIT_NOT_DUE)
         return KRC_OK;
     struct krc_commit_position point = point_of(writer, reason);
-    become_writer(writer);
     krc_writers_commit(&writer, 1, reason);
     if (writer->rc >= 0 && reason != KRC_COMMIT_HISTORY_END)
         announce(writer, &point);
@@ -324,7 +326,7 @@ static bool must_store_start(const struct krc_partition_writer *writer, const st
 /* Writes an item, with the commits that are due before and after it. */
 static int take(struct krc_partition_writer *writer, struct krc_item *item, krc_error *error)
 {
-    become_writer(writer);
+    begin_turn(writer);
     if (writer->history.number != writer->sink.at.history) {
         krc_sink_close(&writer->sink);
         KRC_TRY(krc_sink_open(&writer->sink, &writer->run->output, writer->history.number, error));
@@ -421,8 +423,8 @@ static bool is_cut_short(const struct krc_partition_writer *writer)
 
 bool krc_writer_shares_commits(const struct krc_partition_writer *writer)
 {
-    return writer->run->protocol->shares_commits && !writer->run->output.kind.sink->is_in_store &&
-           writer->rc >= 0 && krc_writer_has_uncommitted(writer) && !is_cut_short(writer);
+    return writer->run->protocol->shares_commits && writer->rc >= 0 &&
+           krc_writer_has_uncommitted(writer) && !is_cut_short(writer);
 }
 
 void krc_writer_commit_last(struct krc_partition_writer *writer)

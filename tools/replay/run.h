@@ -57,7 +57,7 @@ struct krc_replay_run {
     } first_counts;
     const struct krc_commit_ops *protocol;
     struct krc_committer committer;
-    /* The writer whose turn it is, if only one sink may write at a time. */
+    /* The writer whose turn it is, if the output is a SQLite table. */
     struct krc_partition_writer *inserting;
     struct krc_workers workers; /* threads without a job, or whose job has ended, help the others */
     size_t jobs;

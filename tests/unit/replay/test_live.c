@@ -5,6 +5,7 @@
 #include <sqlite3.h>
 #include <stdio.h>
 
+#include "base/metrics/stats.h"
 #include "tests/support/joined.h"
 #include "tests/support/run.h"
 #include "tests/support/tempdir.h"
@@ -91,15 +92,44 @@ START_TEST(compressed_and_with_jobs)
 }
 END_TEST
 
-START_TEST(into_a_table)
+static void write_to_table(void)
 {
-    follow_without_group();
     static char to[700];
     snprintf(store, sizeof store, "%s", tempdir_path("records.db"));
     snprintf(to, sizeof to, "sqlite:%s", store);
     joined.options.to = to;
     joined.options.format = KRC_REPLAY_JSONL;
+    snprintf(joined.database, sizeof joined.database, "%.500s", store);
+}
+
+START_TEST(into_a_table)
+{
+    follow_without_group();
+    write_to_table();
     trickle();
+}
+END_TEST
+
+/* Each fetch returns one batch of each partition, so the partitions take a hundred turns. */
+START_TEST(turns_in_a_table_need_no_commits)
+{
+    enum { BATCHES = 50 };
+    krc_stats *stats = krc_stats_new();
+    serve_lock();
+    for (int i = 0; i < 2 * BATCHES; i++)
+        put_plain(&joined.p[i % 2], 1);
+    serve_unlock();
+    follow_without_group();
+    write_to_table();
+    joined.options.follow = false;
+    joined_set("max.partition.fetch.bytes", "1");
+    krc_config_set_stats(joined.config, stats);
+    joined_ok(joined_replay());
+    ck_assert_int_eq(joined_query("SELECT count(*) FROM records"), 2 * (JOINED_RECORDS + BATCHES));
+    ck_assert_int_eq(joined_query("SELECT min(offset) FROM offsets"), JOINED_RECORDS + BATCHES);
+    ck_assert_int_le(stats->values[KRC_STAT_STORE_COMMITS], 2);
+    krc_config_set_stats(joined.config, NULL);
+    krc_stats_free(stats);
 }
 END_TEST
 
@@ -161,13 +191,10 @@ END_TEST
 int main(void)
 {
     const TTest *const tests[] = {
-        a_trickle_is_committed,
-        beside_a_busy_partition,
-        compressed_and_with_jobs,
-        into_a_table,
-        as_a_member,
-        caught_up_when_all_jobs_are,
-        a_member_is_not_caught_up_before_it_has_partitions,
+        a_trickle_is_committed,           beside_a_busy_partition,
+        compressed_and_with_jobs,         into_a_table,
+        turns_in_a_table_need_no_commits, as_a_member,
+        caught_up_when_all_jobs_are,      a_member_is_not_caught_up_before_it_has_partitions,
     };
     return run_tests("replay/live", tests, sizeof tests / sizeof *tests, begin, joined_end);
 }

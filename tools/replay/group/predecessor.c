@@ -52,19 +52,13 @@ int krc_predecessor_remove(struct krc_replay_run *run, krc_error *error)
 
 /* ---- Of this run ----------------------------------------------------------------------------- */
 
-/* A SQLite table's rows and the settings are in the same file. */
-static bool is_in_transaction(const struct krc_replay_run *run)
-{
-    return run->inserting != NULL && run->inserting->sink.in_transaction;
-}
-
 /* A static member is not removed: the next run takes its place (group.instance.id). */
 int krc_predecessor_store(struct krc_replay_run *run, krc_error *error)
 {
     const struct krc_membership *member = run->client->cluster.member;
     const char *id = member->member_id;
     if (id == NULL || (run->member_id != NULL && strcmp(run->member_id, id) == 0) ||
-        member->settings.instance_id[0] != '\0' || is_in_transaction(run))
+        member->settings.instance_id[0] != '\0')
         return KRC_OK;
     char *copy = strdup(id), *value = NULL;
     if (asprintf(&value, "%s%s", member->settings.is_classic ? classic : consumer, id) < 0)
@@ -80,6 +74,6 @@ int krc_predecessor_store(struct krc_replay_run *run, krc_error *error)
 void krc_predecessor_forget(struct krc_replay_run *run)
 {
     krc_error error; /* the next run then removes a member that is gone */
-    if (run->member_id != NULL && !is_in_transaction(run))
+    if (run->member_id != NULL)
         (void)!krc_run_store_setting(run, setting, "", &error);
 }
