@@ -1,71 +1,91 @@
-/* Removes byte order marks, converts UTF-16 to UTF-8, and validates UTF-8. */
+/* Converts a text that has a byte order mark to UTF-8, and validates UTF-8. */
 #include "base/text.h"
 
-#include <stdbool.h>
+#include <errno.h>
+#include <iconv.h>
 
 #include "base/utf8.h"
 
-enum { MARK = 0xfeff };
+/* glibc loads a library for UTF-16, which the static command must not do.  UCS-2 is built in, and
+ * only lacks the characters above U+FFFF. */
+#ifdef KRC_STATIC
+#define UTF_16 "UCS-2"
+#else
+#define UTF_16 "UTF-16"
+#endif
 
-/* Reads a UTF-16 code unit.  `high` is 0 if its high byte comes first, otherwise 1. */
-static uint32_t unit_at(const uint8_t *p, int high)
+static const struct mark {
+    char bytes[5];
+    uint8_t len;
+    char encoding[9];
+} marks[] = {{"\xff\xfe\0\0", 4, "UCS-4LE"}, /* before the mark that it begins with */
+             {"\0\0\xfe\xff", 4, "UCS-4BE"},
+             {"\xff\xfe", 2, UTF_16 "LE"},
+             {"\xfe\xff", 2, UTF_16 "BE"}};
+
+/* The number of the line in which the first `len` bytes end. */
+static size_t line_at(const uint8_t *text, size_t len)
 {
-    return (uint32_t)p[high] << 8 | p[1 - high];
+    size_t line = 1;
+    for (size_t i = 0; i < len; i++)
+        line += text[i] == '\r' || (text[i] == '\n' && (i == 0 || text[i - 1] != '\r'));
+    return line;
 }
 
-static bool is_ascii(uint32_t unit)
+static int convert(const struct krc_buffer *text, const struct mark *mark, struct krc_buffer *out,
+                   krc_error *error)
 {
-    return unit > 0 && unit < 0x80;
-}
-
-static bool is_utf16(const struct krc_buffer *text, int high)
-{
-    uint32_t first = text->len >= 2 ? unit_at(text->data, high) : 0;
-    return first == MARK ||
-           (text->len >= 4 && is_ascii(first) && is_ascii(unit_at(text->data + 2, high)));
-}
-
-static int from_utf16(const struct krc_buffer *text, int high, struct krc_buffer *out,
-                      krc_error *error)
-{
-    size_t at = unit_at(text->data, high) == MARK ? 2 : 0;
-    KRC_TRY(krc_buffer_reserve(out, text->len / 2 * 3 + 1, error));
-    for (; at + 2 <= text->len; at += 2) {
-        uint32_t c = unit_at(text->data + at, high);
-        uint32_t low = at + 4 <= text->len ? unit_at(text->data + at + 2, high) : 0;
-        if ((c & 0xfc00) == 0xd800 && (low & 0xfc00) == 0xdc00) {
-            c = 0x10000 + ((c & 0x3ff) << 10) + (low & 0x3ff);
-            at += 2;
-        } else if (c == 0 || (c & 0xf800) == 0xd800) {
-            break;
-        }
-        out->len += krc_utf8_encode((char *)out->data + out->len, c);
-    }
-    if (at == text->len)
+    size_t left = text->len - mark->len, room = left / 2 * 3 + 1;
+    KRC_TRY(krc_buffer_reserve(out, room, error));
+    iconv_t converter = iconv_open("UTF-8", mark->encoding);
+    if ((intptr_t)converter == -1)
+        return errno == ENOMEM ? krc_fail_nomem(error, room)
+                               : krc_fail(error, KRC_E_INVALID,
+                                          "this system cannot convert %s: save the file as UTF-8",
+                                          mark->encoding);
+    char *from = (char *)text->data + mark->len, *to = (char *)out->data;
+    iconv(converter, &from, &left, &to, &room);
+    iconv_close(converter);
+    out->len = (size_t)(to - (char *)out->data);
+    if (left == 0)
         return KRC_OK;
-    return krc_fail(error, KRC_E_INVALID,
-                    "the text begins as UTF-16, but byte %zu is not valid UTF-16: save it as UTF-8",
-                    at + 1);
+    return krc_fail(
+        error, KRC_E_INVALID,
+        "line %zu is not valid %s, which the byte order mark announces: save the file as UTF-8",
+        line_at(out->data, out->len), mark->encoding);
 }
 
 int krc_text_to_utf8(struct krc_buffer *text, krc_error *error)
 {
-    size_t mark = krc_utf8_mark((const char *)text->data, text->len);
-    if (mark > 0) {
-        text->len -= mark;
-        memmove(text->data, text->data + mark, text->len);
-        memset(text->data + text->len, 0, mark);
+    size_t len = krc_utf8_mark((const char *)text->data, text->len);
+    if (len > 0) {
+        text->len -= len;
+        memmove(text->data, text->data + len, text->len);
+        memset(text->data + text->len, 0, len);
         return KRC_OK;
     }
-    int high = is_utf16(text, 1);
-    if (high == 0 && !is_utf16(text, 0))
+    for (const struct mark *m = marks; m < marks + sizeof marks / sizeof *marks; m++) {
+        if (text->len < m->len || memcmp(text->data, m->bytes, m->len) != 0)
+            continue;
+        struct krc_buffer other = {0};
+        int rc = convert(text, m, &other, error);
+        if (rc >= 0)
+            krc_buffer_swap(text, &other);
+        krc_buffer_wipe(&other);
+        return rc;
+    }
+    return KRC_OK;
+}
+
+int krc_text_refuse_nul(const struct krc_buffer *text, krc_error *error)
+{
+    const uint8_t *nul = text->len > 0 ? memchr(text->data, '\0', text->len) : NULL;
+    if (nul == NULL)
         return KRC_OK;
-    struct krc_buffer other = {0};
-    int rc = from_utf16(text, high, &other, error);
-    if (rc >= 0)
-        krc_buffer_swap(text, &other);
-    krc_buffer_wipe(&other);
-    return rc;
+    return krc_fail(error, KRC_E_INVALID,
+                    "line %zu contains a NUL byte, as binary data does, and UTF-16 without a byte "
+                    "order mark: save the file as UTF-8",
+                    line_at(text->data, (size_t)(nul - text->data)));
 }
 
 size_t krc_text_valid_length(const uint8_t *text, size_t len)

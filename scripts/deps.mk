@@ -20,7 +20,7 @@ LINK_OPENSSL ?= $(if $(FOR_LINUX),,1)
 LINK_PCRE2   ?= $(if $(FOR_LINUX),,1)
 LINKED      := $(filter-out $(if $(LINK_OPENSSL),,openssl) $(if $(LINK_PCRE2),,libpcre2-8),$(REQUIRED))
 DEPS_CFLAGS += $(if $(LINK_OPENSSL),,-DKRC_LOAD_OPENSSL) $(if $(LINK_PCRE2),-DKRC_LINK_PCRE2)
-REQUIRED_LIBS := $(shell $(PKG) --libs $(LINKED) 2>/dev/null) -ldl
+REQUIRED_LIBS := $(shell $(PKG) --libs $(LINKED) 2>/dev/null) -ldl $(if $(FOR_MACOS),-liconv)
 DEPS_LIBS   := $(REQUIRED_LIBS)
 
 HAVE_ISAL := $(if $(WITHOUT_ISAL),,$(shell $(PKG) --exists libisal 2>/dev/null && echo y))

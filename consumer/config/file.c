@@ -7,7 +7,8 @@
  *            and ends here                  of the next one are skipped
  *     a\ name\:\=with\ them = \t \n \r \f \u20ac, and \c is c for any other
  *
- * The text is UTF-8.  Blanks around a value are left out, as Kafka's clients do.
+ * Outside comments, the text must be UTF-8.  Blanks around a value are left out, as Kafka's
+ * clients do.
  *
  * kcat takes the rest of the line as it is, except for \: and \=.
  */
@@ -16,6 +17,7 @@
 #include <string.h>
 
 #include "base/buffer.h"
+#include "base/text.h"
 #include "base/utf8.h"
 #include "consumer/config/aliases.h"
 #include "consumer/config/config.h"
@@ -214,6 +216,8 @@ int krc_properties_next(struct krc_properties *p, const char **name, const char 
         KRC_TRY(unescape(key, error));
         KRC_TRY(unescape(text, error));
     }
+    if (!krc_is_utf8(key) || !krc_is_utf8(text))
+        return krc_fail(error, KRC_E_INVALID, "the property " KRC_NOT_UTF8);
     *name = key;
     *value = trim(text);
     return 1;

@@ -8,8 +8,6 @@
 
 #include "base/buffer.h"
 #include "base/secrets.h"
-#include "base/text.h"
-#include "base/utf8.h"
 #include "consumer/config/aliases.h"
 #include "consumer/config/config.h"
 #include "kafka/security/iam.h"
@@ -102,29 +100,6 @@ static int set_line(krc_config *config, const char *name, const char *value,
     return KRC_OK;
 }
 
-/*
- * Converts lines from ISO-8859-1, in which Java reads these files, to UTF-8.  A line that is valid
- * UTF-8 is kept, because it is very unlikely to be ISO-8859-1.
- */
-static int convert_lines(struct krc_buffer *text, krc_error *error)
-{
-    struct krc_buffer converted = {0};
-    KRC_TRY(krc_buffer_reserve(&converted, 2 * text->len, error));
-    for (const uint8_t *at = text->data; *at != '\0';) {
-        size_t len = 1 + strcspn((const char *)at + 1, "\r\n");
-        bool is_utf8 = krc_text_valid_length(at, len) == len;
-        for (; len > 0; len--, at++)
-            if (is_utf8)
-                converted.data[converted.len++] = *at;
-            else
-                converted.len += krc_utf8_encode((char *)converted.data + converted.len, *at);
-    }
-    converted.data[converted.len++] = '\0';
-    krc_buffer_swap(text, &converted);
-    krc_buffer_wipe(&converted);
-    return KRC_OK;
-}
-
 static int set_lines(krc_config *config, const char *path, char *text, struct listener *listener,
                      krc_error *error)
 {
@@ -163,10 +138,7 @@ static int load(krc_config *config, const char *path, struct listener listener, 
     int rc =
         loaded == NULL ? krc_fail_nomem(error, sizeof *loaded) : krc_read_text(path, &text, error);
     if (rc >= 0)
-        rc = convert_lines(&text, error);
-    if (rc >= 0)
-        rc = set_lines(loaded, path, (char *)text.data + krc_utf8_mark((char *)text.data, text.len),
-                       &listener, error);
+        rc = set_lines(loaded, path, (char *)text.data, &listener, error);
     if (rc >= 0 && listener.saw_secret)
         rc = note_exposed(config, path, error);
     if (rc >= 0 && listener.wants_manual_commits)

@@ -12,7 +12,6 @@
 #include <string.h>
 
 #include "base/buffer.h"
-#include "base/utf8.h"
 #include "consumer/config/config.h"
 
 enum { MOST = 64 << 10 };
@@ -39,11 +38,12 @@ static int add_property(const struct reference *r, struct krc_buffer *out, krc_e
     const char *name, *value, *last = NULL; /* if a name is repeated, the last value wins */
     int rc = krc_read_text(r->path, &text, error);
     if (rc >= 0) {
-        char *start = (char *)text.data;
-        struct krc_properties p = krc_properties(start + krc_utf8_mark(start, text.len));
+        struct krc_properties p = krc_properties((char *)text.data);
         while ((rc = krc_properties_next(&p, &name, &value, error)) == 1)
             if (strcmp(name, r->name) == 0)
                 last = value;
+        if (rc < 0)
+            krc_error_in(error, "%s, line %zu", r->path, p.line);
     }
     if (rc >= 0)
         rc = last != NULL ? add(out, last, error)

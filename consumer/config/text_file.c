@@ -17,11 +17,6 @@ bool krc_others_read(const char *path)
     return stat(path, &st) == 0 && (st.st_mode & (S_IRGRP | S_IROTH)) != 0;
 }
 
-static bool has_nul(const struct krc_buffer *text)
-{
-    return memchr(text->data, '\0', text->len) != NULL;
-}
-
 static int read_all(int fd, const char *path, struct krc_buffer *text, krc_error *error)
 {
     if (krc_read_to_end(fd, text, MAX_FILE_BYTES) != 0)
@@ -29,11 +24,11 @@ static int read_all(int fd, const char *path, struct krc_buffer *text, krc_error
     if (text->len > MAX_FILE_BYTES)
         return krc_fail(error, KRC_E_TOO_LARGE, "%s is larger than %d bytes", path, MAX_FILE_BYTES);
     krc_error why;
-    int rc = has_nul(text) ? krc_text_to_utf8(text, &why) : KRC_OK;
+    int rc = krc_text_to_utf8(text, &why);
+    if (rc >= 0)
+        rc = krc_text_refuse_nul(text, &why);
     if (rc < 0)
         return krc_fail(error, rc, "%s: %s", path, why.message);
-    if (has_nul(text))
-        return krc_fail(error, KRC_E_INVALID, "%s contains a NUL byte: not a text file", path);
     return krc_buffer_append(text, "", 1, error);
 }
 

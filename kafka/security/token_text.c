@@ -123,14 +123,16 @@ int krc_token_of_text(struct krc_token *token, struct krc_buffer *text, const ch
                       krc_error *error)
 {
     struct krc_json *json;
-    int rc = krc_text_to_utf8(text, error);
+    krc_error why;
+    int rc = krc_text_to_utf8(text, &why);
+    if (rc >= 0)
+        rc = krc_text_refuse_nul(text, &why);
     if (rc < 0)
-        return rc == KRC_E_INVALID ? refuse(origin, "it is neither UTF-8 nor UTF-16", error) : rc;
+        return rc == KRC_E_INVALID ? refuse(origin, why.message, error)
+                                   : krc_return(rc, &why, error);
     KRC_TRY(krc_buffer_reserve(text, text->len + 1, error));
     text->data[text->len] = '\0';
     const char *all = (const char *)text->data, *first = all + strspn(all, BLANKS);
-    if (strlen(all) < text->len)
-        return refuse(origin, "it has a NUL byte", error);
     if (*first != '{' && *first != '"' && *first != '\'')
         return take(token, first, NULL, origin, error);
     rc = krc_json_parse(&json, krc_bytes_of(all), error);

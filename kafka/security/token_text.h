@@ -12,7 +12,7 @@ struct krc_token {
 };
 
 /*
- * Extracts the token from a text in ASCII, UTF-8 or UTF-16, which is overwritten.  Apart from
+ * Extracts the token from a text file (base/text.h), which is overwritten.  Apart from
  * surrounding white space, the text must be the bare token, "Bearer" and the token, a JSON string,
  * or a token server's response.  Otherwise it fails with KRC_E_INVALID, and the message begins with
  * "invalid token from ORIGIN".

@@ -20,10 +20,13 @@ some=$(read_records --grep zz)
 same 'the filter drops records' true "$([ "$all" -gt "$some" ] && echo true)"
 same 'a file counts' "$some" "$(read_records -F "$file")"
 same 'by its long name' "$some" "$(read_records --command-config "$file")"
-for encoding in UTF-16 UTF-16BE; do
+for encoding in UTF-16 UTF-32; do
     iconv -f UTF-8 -t $encoding "$file" >"$dir/wide"
     same "a file in $encoding" "$some" "$(read_records -F "$dir/wide")"
 done
+iconv -f UTF-8 -t UTF-16BE "$file" >"$dir/wide"
+run 2 read -d "$LOGS" -t txns -F "$dir/wide"
+same 'UTF-16 without a mark' 1 "$(grep -c 'wide: line 1 .* UTF-16 without a byte order mark' "$dir/err")"
 same '-X counts more' "$all" "$(read_records -X record.filter= -F "$file")"
 echo decode.value=q >"$file"
 same 'and so does an option' "$all" "$(read_records -F "$file" --decode value=bytes)"

@@ -38,7 +38,10 @@ int krc_aws_read_file(const char *path, struct krc_buffer *text, krc_error *erro
     if (fd >= 0)
         close(fd);
     KRC_TRY(rc);
-    KRC_TRY(krc_text_to_utf8(text, error));
+    if ((rc = krc_text_to_utf8(text, error)) < 0 || (rc = krc_text_refuse_nul(text, error)) < 0) {
+        krc_error_in(error, "%s", path);
+        return rc;
+    }
     KRC_TRY(krc_buffer_append(text, "", 1, error));
     trim((char *)text->data, " \t\r\n");
     return KRC_OK;
@@ -69,12 +72,15 @@ static void take_section(struct profile_parser *p, char *line)
     add_entry(p, "", "exists");
 }
 
-static void take_line(struct profile_parser *p, char *line)
+/* Returns false if the line, without its comment, is not UTF-8. */
+static bool take_line(struct profile_parser *p, char *line)
 {
     size_t indent = strspn(line, " \t");
     for (char *at = line; (at = strpbrk(at, "#;")) != NULL; at++)
         if (at == line || at[-1] == ' ' || at[-1] == '\t')
             *at = '\0';
+    if (!krc_is_utf8(line))
+        return false;
     if (line[indent] == '[') {
         take_section(p, line + indent + 1);
     } else if (strpbrk(line, "=:") != NULL) {
@@ -87,6 +93,7 @@ static void take_line(struct profile_parser *p, char *line)
             p->parent_indent = indent;
         }
     }
+    return true;
 }
 
 /* Loads one profile file, unless it cannot be reached.  A service often has a HOME that it may not
@@ -103,8 +110,14 @@ static int load_file(struct krc_strbuf *entries, const char *named, const char *
     if (access(path, F_OK) != 0)
         return KRC_OK;
     int rc = krc_aws_read_file(path, &text, error);
-    for (char *rest = (char *)text.data; rc >= 0 && rest != NULL;)
-        take_line(&p, strsep(&rest, "\r\n"));
+    char *rest = (char *)text.data;
+    for (size_t number = 1; rc >= 0 && rest != NULL; number++) {
+        bool is_crlf = strncmp(rest + strcspn(rest, "\r\n"), "\r\n", 2) == 0;
+        if (!take_line(&p, strsep(&rest, "\r\n")))
+            rc = krc_fail(error, KRC_E_INVALID, "%s: line %zu " KRC_NOT_UTF8, path, number);
+        if (is_crlf)
+            rest++;
+    }
     krc_buffer_wipe(&text);
     return rc < 0 ? rc : krc_strbuf_check(entries, error);
 }

@@ -195,7 +195,7 @@ def schemas_as_java_takes_them(folder, _):
     text = f'[{record("A", b="B")},\n{{"type":"int","type":"record","name":"B","x":NaN,' \
            '"fields":[{"name":"n","type":"int"}]}]'
     same("a later definition", [{"A": {"b": {"n": 1}}}], values(*flags, *in_file(folder, text)))
-    for encoding in ("utf-8-sig", "utf-16", "utf-16-be"):
+    for encoding in ("utf-8-sig", "utf-16"):
         same(encoding, [{"A": {"b": {"n": 1}}}], values(*flags, *in_file(folder, text, encoding)))
     run("read", *flags, *in_file(folder, '[\n"lung"]')).expect(2).expect_word('"lung" at line 2')
 

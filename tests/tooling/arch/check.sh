@@ -47,6 +47,7 @@ emulate() { # emulate ARCHITECTURE TRIPLE EMULATOR COMPILER [LDFLAGS]
     chmod +x "$root/wrappers/sqlite3"
     PATH=$root/wrappers:$PATH
     export OPENSSL_MODULES="$libs/ossl-modules" # for old PKCS12 files
+    export GCONV_PATH="$libs/gconv"             # for UTF-16
     export PKG_CONFIG_LIBDIR="$libs/pkgconfig" PKG_CONFIG_SYSROOT_DIR="$root"
     run_tests CC="$4 --sysroot=$root" LDFLAGS="-Wl,-rpath-link,$libs:$root/lib/$2 ${5:-}" \
         EMULATOR="$run"
@@ -115,6 +116,8 @@ link_for_macos() {
     stand_in zlib z
     stand_in openssl ssl crypto
     stand_in libpcre2-8 pcre2-8
+    printf 'void %s(void) {}\n' iconv iconv_open iconv_close >"$root/lib/iconv.c" # Zig lacks Apple's libiconv
+    $cc -O0 -g0 -dynamiclib "$root/lib/iconv.c" -o "$root/lib/libiconv.dylib"
     python=$(basename "$(realpath /usr/bin/python3)")
     cp -rsf "/usr/include/$python"/* "$root/python"
     ln -sf "/usr/include/$(gcc -print-multiarch)/$python/pyconfig.h" "$root/python"

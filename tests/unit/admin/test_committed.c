@@ -8,6 +8,7 @@
 
 #include "admin/groups/store_offsets.h"
 #include "store/store.h"
+#include "base/text.h"
 #include "tests/support/moves.h"
 #include "tests/support/run.h"
 #include "tests/support/resets.h"
@@ -101,7 +102,7 @@ START_TEST(csv_errors_have_a_location)
         "line 3: \"topic\" is missing or not a string");
     krc_committed_list *list = krc_committed_list_new();
     ck_assert_int_eq(krc_committed_parse(list, "t,0\0,5", 6, NULL, &error), KRC_E_INVALID);
-    ck_assert_str_eq(error.message, "line 1, column 4: a NUL byte");
+    ck_assert_ptr_nonnull(strstr(error.message, "line 1 contains a NUL byte"));
     krc_committed_list_free(list);
 }
 END_TEST
@@ -306,6 +307,9 @@ START_TEST(unprintable_texts)
         ck_assert_str_eq(
             entry_fault(faults[i]),
             "entry 1: \"groupBase64\" is not base64, has a NUL byte, or is also given as text");
+    ck_assert_str_eq(entry_fault("[{\"group\":\"g\",\"topic\":\"t\",\"partition\":0,\"offset\":1,\n"
+                                 "\"metadata\":\"k\xe4se\"}]"),
+                     "line 2: the metadata " KRC_NOT_UTF8);
 }
 END_TEST
 

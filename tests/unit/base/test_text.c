@@ -19,12 +19,11 @@ static const struct {
     {BYTES("\xff\xfe"), ""},
     {BYTES("\xff\xfek\0\xe4\0\xac\x20"), "k\xc3\xa4\xe2\x82\xac"},
     {BYTES("\xfe\xff\0k\0\xe4\x20\xac"), "k\xc3\xa4\xe2\x82\xac"},
-    {BYTES("o\0k\0"), "ok"},
-    {BYTES("\0o\0k"), "ok"},
+    {BYTES("\xff\xfe\0\0k\0\0\0"), "k"},
+    {BYTES("\0\0\xfe\xff\0\1\xf6\0"), "\xf0\x9f\x98\x80"},
     {BYTES("\xff\xfe\x3d\xd8\x00\xde"), "\xf0\x9f\x98\x80"},
     {BYTES("\xff\xfe\x3d\xd8k\0"), NULL}, /* half of a pair */
     {BYTES("\xff\xfeo\0k"), NULL},        /* half of a unit */
-    {BYTES("\xff\xfe\0\0k\0\0\0"), NULL}, /* UTF-32 */
 };
 
 START_TEST(marks_and_utf16)
@@ -43,6 +42,23 @@ START_TEST(marks_and_utf16)
 }
 END_TEST
 
+START_TEST(errors_name_their_line)
+{
+    struct krc_buffer text = {0};
+    krc_error error;
+    ck_assert_int_eq(krc_buffer_append(&text, BYTES("\xff\xfe\r\0\n\0\n\0\x3d\xd8k\0"), &error),
+                     KRC_OK);
+    ck_assert_int_eq(krc_text_to_utf8(&text, &error), KRC_E_INVALID);
+    ck_assert_ptr_nonnull(strstr(error.message, "line 3 is not valid UTF-16LE"));
+    text.len = 0;
+    ck_assert_int_eq(krc_buffer_append(&text, BYTES("\ro\0k\0"), &error), KRC_OK);
+    ck_assert_int_eq(krc_text_to_utf8(&text, &error), KRC_OK);
+    ck_assert_int_eq(krc_text_refuse_nul(&text, &error), KRC_E_INVALID);
+    ck_assert_ptr_nonnull(strstr(error.message, "line 2 contains a NUL byte"));
+    krc_buffer_free(&text);
+}
+END_TEST
+
 START_TEST(the_valid_beginning)
 {
     ck_assert_uint_eq(krc_text_valid_length((const uint8_t *)"k\xc3\xa4s", 4), 4);
@@ -52,6 +68,6 @@ END_TEST
 
 int main(void)
 {
-    const TTest *const tests[] = {marks_and_utf16, the_valid_beginning};
+    const TTest *const tests[] = {marks_and_utf16, errors_name_their_line, the_valid_beginning};
     return run_tests("text", tests, sizeof tests / sizeof *tests, NULL, NULL);
 }

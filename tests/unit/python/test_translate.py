@@ -110,7 +110,7 @@ FORMS = [
 ]
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-be"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-32"])
 @pytest.mark.parametrize("form", FORMS)
 def test_only_offsets_and_names_change(form, encoding):
     text = form.replace("@T", "orders").replace("@O", "40").encode(encoding)

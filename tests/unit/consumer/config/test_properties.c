@@ -625,15 +625,31 @@ END_TEST
 
 START_TEST(a_file_of_java)
 {
-    ck_assert_int_eq(load("group.protocol=CONSUMER\nallow.auto.create.topics=True\n"
-                          "sasl.password=k\xe4se\nclient.id=k\xc3\xa4se\nauto.register.schemas=x\n"
-                          "ssl.client.auth=none\nproducer.sasl.mechanism=PLAIN\nHOME=/\n=\n"
-                          "isolation.level=READ_UNCOMMITTED\nsasl.mechanism=plain"),
-                     KRC_OK);
+    ck_assert_int_eq(
+        load("group.protocol=CONSUMER\nallow.auto.create.topics=True\n"
+             "# k\xe4se\nsasl.password=k\\u00e4se\nclient.id=k\xc3\xa4se\nauto.register.schemas=x\n"
+             "ssl.client.auth=none\nproducer.sasl.mechanism=PLAIN\nHOME=/\n=\n"
+             "isolation.level=READ_UNCOMMITTED\nsasl.mechanism=plain"),
+        KRC_OK);
     ck_assert(config->group_protocol && config->auto_create_topics && config->read_uncommitted);
     ck_assert_str_eq(krc_config_text(config, "sasl.password"), "k\xc3\xa4se");
     check_is("client.id", "k\xc3\xa4se");
     check_says(ignored, "ssl.client.auth;producer.sasl.mechanism;(an unusual name);");
+}
+END_TEST
+
+START_TEST(other_bytes_are_refused_with_their_line)
+{
+    ck_assert_int_eq(load("! k\xe4se\r\nsasl.password=k\xe4se\r\n"), KRC_E_INVALID);
+    check_says(error.message, ", line 2: the property is not UTF-8");
+    char text[100], path[] = "/tmp/krc-test-XXXXXX";
+    int fd = mkstemp(path);
+    ck_assert_int_eq(write(fd, "\n\na=\xe4", 5), 5);
+    close(fd);
+    snprintf(text, sizeof text, "client.id=${file:%s:a}", path);
+    ck_assert_int_eq(load(text), KRC_E_INVALID);
+    unlink(path);
+    check_says(error.message, ", line 3: the property is not UTF-8");
 }
 END_TEST
 
@@ -733,7 +749,7 @@ START_TEST(references_to_other_files)
     snprintf(text, sizeof text, "config.providers=x\nclient.id=${dir:/tmp:%s}",
              path + strlen("/tmp/"));
     ck_assert_int_eq(load(text), KRC_OK);
-    check_is("client.id", content);
+    check_is("client.id", content + 3); /* without the byte order mark */
     unlink(path);
     static const char *const bad[][2] = {
         {"group.id=${env:KRC_NO_SUCH}", "line 1: ${env:KRC_NO_SUCH}: there is no such"},
@@ -789,7 +805,7 @@ START_TEST(unreadable_files)
     tempdir_write("nul", "group.id=a\0b", 12);
     ck_assert_int_eq(krc_config_load(config, tempdir_path("nul"), NULL, NULL, &error),
                      KRC_E_INVALID);
-    check_says(error.message, "/nul contains a NUL byte");
+    check_says(error.message, "/nul: line 1 contains a NUL byte");
     memset(large, '\n', sizeof large);
     tempdir_write("large", large, sizeof large - 1);
     ck_assert_int_eq(krc_config_load(config, tempdir_path("large"), NULL, NULL, &error),
@@ -840,6 +856,7 @@ int main(void)
         as_java_reads_them,
         a_file_and_calls,
         a_byte_order_mark,
+        other_bytes_are_refused_with_their_line,
         a_file_of_java,
         a_file_of_kcat,
         backslashes_of_kcat,

@@ -63,7 +63,7 @@ START_TEST(files)
     tempdir_write_text("token", "");
     check_none(KRC_E_INVALID, "invalid token from ");
     tempdir_write("token", "a\0b", 3);
-    check_none(KRC_E_INVALID, "it has a NUL byte");
+    check_none(KRC_E_INVALID, "line 1 contains a NUL byte");
     source.file = "/dev/zero";
     check_none(KRC_E_TOO_LARGE, "invalid token from /dev/zero: over ");
     source.file = "/";

@@ -57,10 +57,13 @@ START_TEST(files_as_editors_save_them)
         const char *text;
         size_t len;
     } forms[] = {
-        FORM("\xef\xbb\xbfx.y\r\n"), FORM("\xff\xfex\0.\0y\0\r\0\n\0"),
-        FORM("\xfe\xff\0x\0.\0y"),   FORM("x\0.\0y\0"),
-        FORM("\n\t x.y \n\n"),       FORM("Bearer x.y"),
-        FORM("\"x.y\"\n"),           FORM("{\"access_token\": \"x.y\"}"),
+        FORM("\xef\xbb\xbfx.y\r\n"),
+        FORM("\xff\xfex\0.\0y\0\r\0\n\0"),
+        FORM("\xfe\xff\0x\0.\0y"),
+        FORM("\n\t x.y \n\n"),
+        FORM("Bearer x.y"),
+        FORM("\"x.y\"\n"),
+        FORM("{\"access_token\": \"x.y\"}"),
     };
     source.file = tempdir_path("token");
     for (size_t i = 0; i < sizeof forms / sizeof *forms; i++) {

@@ -67,8 +67,6 @@ static bool at_cell_end(const struct krc_cells *c)
 static void advance(struct krc_cells *c)
 {
     char passed = *c->p;
-    if (passed == '\0')
-        note_fault(c, here(c), "a NUL byte");
     c->p++;
     if (passed == '\n' || (passed == '\r' && (c->p == c->end || *c->p != '\n'))) {
         c->line++;

@@ -148,10 +148,7 @@ int krc_offsets_file_check_group(const struct krc_offsets_file *in, const char *
 {
     if (group == NULL || !krc_offsets_file_needs_group(in) || krc_is_utf8(group))
         return KRC_OK;
-    return krc_fail(in->error, KRC_E_INVALID,
-                    "%s: the group \"%s\" is not UTF-8, but in an encoding such as Windows-1252: "
-                    "save the file as UTF-8",
-                    place, group);
+    return krc_fail(in->error, KRC_E_INVALID, "%s: the group \"%s\" " KRC_NOT_UTF8, place, group);
 }
 
 int krc_offsets_file_doubt_group(struct krc_offsets_file *in, const char *name, const char *place)

@@ -12,6 +12,7 @@
 #include "base/bytes.h"
 #include "util/commit_metadata.h"
 #include "base/json.h"
+#include "base/text.h"
 
 struct entry {
     struct krc_offsets_file *in;
@@ -113,6 +114,9 @@ static int read_metadata(struct entry *e, const char **text)
 {
     const struct krc_json *member;
     KRC_TRY(find_field(e, KRC_FIELD_METADATA, &member));
+    if (krc_json_text(member) != NULL && !krc_is_utf8(member->text))
+        return krc_fail(e->in->error, KRC_E_INVALID, "line %u: the metadata " KRC_NOT_UTF8,
+                        (unsigned)member->line);
     if (!krc_json_is(member, KRC_JSON_STRING) || member->text != NULL)
         return read_text(e, KRC_FIELD_METADATA, text);
     *text = krc_commit_metadata_text(&e->texts, krc_json_member_bytes(member));

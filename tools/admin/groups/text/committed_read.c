@@ -101,6 +101,7 @@ int krc_offsets_file_read(struct krc_offsets_file *in, struct krc_buffer *file)
     if (is_workbook(text))
         return krc_fail(in->error, KRC_E_INVALID,
                         "this is a workbook or an archive, not text: save the sheet as CSV");
+    KRC_TRY(krc_text_refuse_nul(file, in->error));
     if (is_checkpoint_file(text))
         return krc_fail(in->error, KRC_E_INVALID,
                         "this is one file of a Spark checkpoint: name the checkpoint's directory");
