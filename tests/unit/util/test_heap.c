@@ -29,7 +29,7 @@ START_TEST(the_first_member_is_always_the_least)
         if (random() % 2 == 0) {
             ck_assert_ptr_eq(krc_heap_take(&heap), first);
         } else {
-            counts[*first = random() % VALUES]++;
+            counts[ *first = random() % VALUES]++;
             krc_heap_reorder(&heap);
         }
     }

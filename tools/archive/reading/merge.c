@@ -64,18 +64,6 @@ static int make_room_for_reader(struct krc_merge *m, krc_error *error)
     return KRC_OK;
 }
 
-static int read_line(struct krc_merged_file *f, struct krc_bytes *line, krc_error *error)
-{
-    int rc = KRC_OK;
-    if (f->reader == NULL) {
-        f->merge->unparked[f->merge->unparked_count++] = f;
-        rc = krc_line_reader_open(&f->reader, read_proven, f, error);
-    }
-    rc = rc < 0 ? rc : krc_line_reader_next(f->reader, line, error);
-    f->is_unreadable = rc < 0 && f->has_failed_input;
-    return rc;
-}
-
 /* Only these checks protect a file without a checksum. */
 static int check_line(const struct krc_merged_file *f, krc_error *error)
 {
@@ -98,6 +86,53 @@ static bool is_surely_before_extent(const struct krc_merged_file *f)
     return f->offset < f->extent->from && f->parsed.timestamp_type != KRC_NO_TIMESTAMP &&
            row->checksum.is_known && row->last_offset >= 0 && f->taken < row->records &&
            row->last_offset - (row->records - 1 - f->taken) < f->extent->from;
+}
+
+/* Returns the position of the file's last lines, or 0.  Reading in order will report any error. */
+static int64_t find_last_lines(struct krc_merged_file *f, int64_t lines)
+{
+    uint8_t piece[16 << 10];
+    krc_error ignored;
+    for (int64_t at = f->extent->file->row.bytes; at > 0;) {
+        size_t len = (size_t)krc_least(at, sizeof piece);
+        at -= (int64_t)len;
+        if (krc_checked_read(&f->merge->bytes, index_of_file(f), at, piece, len, &ignored) < 0)
+            break;
+        while (len > 0)
+            if (piece[--len] == '\n' && lines-- == 0)
+                return at + (int64_t)len + 1;
+    }
+    return 0;
+}
+
+/* The last lines of a local text are found sooner from its end.  All of it is still checked. */
+static int jump_to_last_lines(struct krc_merged_file *f, krc_error *error)
+{
+    enum { LEAST_SAVING = 32 };
+    const struct krc_manifest_file *file = f->extent->file;
+    int64_t lines = file->row.last_offset - f->extent->from + 1, at;
+    if (lines < 0 || lines > file->row.records / LEAST_SAVING || file->size < file->row.bytes ||
+        krc_storage_has(file->storage, KRC_HAS_SERVER) || file->manifest->settings.is_compressed ||
+        (at = find_last_lines(f, lines)) == 0)
+        return KRC_OK;
+    f->at = at;
+    f->taken = file->row.records - lines;
+    krc_line_reader_close(f->reader);
+    return krc_line_reader_open(&f->reader, read_proven, f, error);
+}
+
+static int read_line(struct krc_merged_file *f, struct krc_bytes *line, krc_error *error)
+{
+    int rc = KRC_OK;
+    if (f->reader == NULL) {
+        f->merge->unparked[f->merge->unparked_count++] = f;
+        rc = krc_line_reader_open(&f->reader, read_proven, f, error);
+    } else if (f->taken == 1 && is_surely_before_extent(f)) {
+        rc = jump_to_last_lines(f, error);
+    }
+    rc = rc < 0 ? rc : krc_line_reader_next(f->reader, line, error);
+    f->is_unreadable = rc < 0 && f->has_failed_input;
+    return rc;
 }
 
 /* 1: the file has another record in its extent. */

@@ -1,4 +1,4 @@
-"""JSON lines in more overlapping files than krc keeps open, as a backfill by time leaves them."""
+"""Reading JSON lines: from more overlapping files than krc keeps open, and from a late offset."""
 
 import json
 import random
@@ -61,3 +61,30 @@ def test_damage_in_any_file_is_reported(tmp_path):
         path.write_bytes(whole[:-20] + b"X" + whole[-19:])
         assert path.name in krc("read", "-d", lake, status=1).stderr
         path.write_bytes(whole)
+
+
+def make_long_file(folder, *flags):
+    """Three stretches, of which the last has only a few lines.  Some offsets are filtered out."""
+    records = [Record(b"%d" % i * 200, b"k" if i % 7 else None) for i in range(2845)]
+    log = write_log(folder / "log", records)
+    krc("replay", "-d", log, "--to", folder / "lines", "--key", "k", *flags, status=0)
+    return read("-d", log, "--key", "k"), folder / "lines"
+
+
+@pytest.mark.parametrize("codec", ["none", "zstd"])
+def test_any_start_near_the_end(tmp_path, codec):
+    records, lines = make_long_file(tmp_path, "--compress", codec)
+    for start in (1, 2, 1000, *range(2760, 2846, 5), 2844):
+        assert read("-d", lines, "-o", start) == [r for r in records if int(r.split()[0]) >= start]
+
+
+def test_a_late_start_still_checks_the_whole_file(tmp_path):
+    _, lines = make_long_file(tmp_path)
+    (path,) = lines.glob("*.jsonl")
+    whole = path.read_bytes()
+    last_stretch = len(whole) - len(whole) % (1 << 20)
+    for at, has_records in (1 << 19, False), (len(whole) - 20, True):
+        path.write_bytes(whole[:at] + b"X" + whole[at + 1:])
+        start = json.loads(whole[:last_stretch].splitlines()[-2])["offset"]
+        done = krc("read", "-d", lines, "-o", start, status=1)
+        assert "do not match their checksum" in done.stderr and bool(done.stdout) == has_records
