@@ -303,27 +303,36 @@ static int compare_key(const void *key, const void *term)
     return krc_bytes_compare(*(const struct krc_bytes *)key, ((const struct term *)term)->bytes);
 }
 
-static bool has_key(const struct krc_selection *s, const struct krc_bytes *key)
+static bool is_among_keys(const struct krc_selection *s, const struct krc_bytes *key)
 {
-    if (s->counts[BY_KEY] == 1)
-        return are_equal(*key, s->terms->bytes);
     size_t bit = bit_in_sieve(*key);
     return (s->sieve[bit / 8] >> bit % 8 & 1) && key->data != NULL &&
            bsearch(key, s->terms, s->counts[BY_KEY], sizeof *s->terms, compare_key) != NULL;
 }
 
-bool krc_may_be_selected(const struct krc_selection *s, const struct krc_record *record)
+static inline bool has_key(const struct krc_selection *s, const struct krc_bytes *key)
+{
+    return s->counts[BY_KEY] == 1 ? are_equal(*key, s->terms->bytes) : is_among_keys(s, key);
+}
+
+/* If it were inlined, a record with another key would pay for saving its registers. */
+__attribute__((noinline)) static bool has_headers_and_text(const struct krc_selection *s,
+                                                           const struct krc_record *record)
 {
     const struct term *headers = s->terms + s->counts[BY_KEY];
     const struct term *texts = headers + s->counts[BY_HEADER];
-    if (s->counts[BY_KEY] > 0 && s->key_path < 0 && !has_key(s, &record->key))
-        return false;
     if (!has_headers(record->headers, headers, texts))
         return false;
     for (size_t i = 0; i < s->counts[BY_TEXT]; i++)
         if (contains(record->value, &texts[i]))
             return true;
     return s->counts[BY_TEXT] == 0;
+}
+
+bool krc_may_be_selected(const struct krc_selection *s, const struct krc_record *record)
+{
+    return (s->counts[BY_KEY] == 0 || s->key_path >= 0 || has_key(s, &record->key)) &&
+           has_headers_and_text(s, record);
 }
 
 /* ---- Fields ---------------------------------------------------------------------------------- */

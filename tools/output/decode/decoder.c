@@ -373,10 +373,6 @@ int krc_search_field(struct krc_field_decoder *d, enum krc_record_field which,
         record,
         place->topic,
         .frame.id = -1};
-    if (!krc_is_searched_decoded(d, which)) {
-        krc_search_json(search, &t.d, NULL);
-        return krc_decoding_end(&t.d);
-    }
     t.rule = which == KRC_RECORD_KEY ? &d->key : &d->value;
     krc_rule_search(&t, search);
     int rc = krc_decoding_end(&t.d);

@@ -140,8 +140,8 @@ int krc_decode_field(struct krc_field_decoder *decoder, enum krc_record_field wh
  * does with a string.  `decoder` may be NULL, also in the next function. */
 bool krc_is_searched_decoded(const struct krc_field_decoder *decoder, enum krc_record_field which);
 
-/* Runs a search on a key or value that is not null.  KRC_E_CORRUPT: the data is unreadable.  Other
- * errors are as in krc_decode_field. */
+/* Runs a search on a key or value that is not null, if krc_is_searched_decoded.  KRC_E_CORRUPT: the data
+ * is unreadable.  Other errors are as in krc_decode_field. */
 struct krc_field_search;
 int krc_search_field(struct krc_field_decoder *decoder, enum krc_record_field which,
                      const struct krc_topic_partition *place, const struct krc_record *record,

@@ -36,8 +36,8 @@ static bool find_header(struct krc_bytes headers, struct krc_bytes name, struct 
 }
 
 /* The bytes that a path leads to, unless it needs a search.  False: there is no such header. */
-static bool find_bytes(const struct krc_field_finder *f, const struct krc_path *path,
-                       struct krc_bytes *bytes)
+static inline bool find_bytes(const struct krc_field_finder *f, const struct krc_path *path,
+                              struct krc_bytes *bytes)
 {
     if (path->root == KRC_PATH_HEADERS)
         return find_header(f->record->headers, path->steps->name, bytes);
@@ -81,14 +81,16 @@ static bool find_plainly(const struct krc_field_finder *f, const struct krc_path
     return true;
 }
 
-static int search(struct krc_field_finder *f, enum krc_record_field which, uint64_t set,
-                  krc_error *error)
+__attribute__((always_inline)) static inline int
+search(struct krc_field_finder *f, enum krc_record_field which, uint64_t set, krc_error *error)
 {
     struct krc_field_search s;
-    size_t len = (which == KRC_RECORD_KEY ? f->record->key : f->record->value).len;
+    struct krc_bytes bytes = which == KRC_RECORD_KEY ? f->record->key : f->record->value;
     krc_field_search_begin(&s, f->paths, set, f->hits, &f->json,
-                           f->json.len + krc_decoded_max(len));
-    int rc = krc_search_field(f->decoder, which, f->place, f->record, &s, error);
+                           f->json.len + krc_decoded_max(bytes.len));
+    int rc = krc_is_searched_decoded(f->decoder, which)
+                 ? krc_search_field(f->decoder, which, f->place, f->record, &s, error)
+                 : krc_search_json(&s, bytes, NULL, error);
     if (rc != KRC_E_CORRUPT)
         return rc;
     snprintf(f->why[which], sizeof f->why[which],

@@ -91,24 +91,8 @@ __attribute__((noinline)) static void find_in_entries(struct krc_field_search *s
     krc_buffer_free(&unescaped);
 }
 
-/* One name can be found without reading the others. */
-static void find_in_container(struct krc_field_search *s, struct krc_decoding *d, uint64_t set,
-                              int depth, const struct krc_json_shape *shape)
-{
-    const struct krc_path_step step = *step_of(s, krc_first_path(set), depth);
-    bool has_one_step = (set & (set - 1)) == 0 || taking_step(s, set, depth, step) == set;
-    if (*d->in.p++ == '[' || step.name.len == 0 || !has_one_step) {
-        find_in_entries(s, d, set, depth, shape);
-        return;
-    }
-    while (krc_decoding_ok(d) && krc_json_find_member(&d->in, step.name)) {
-        find_in_json(s, d, set, depth + 1, shape_inside(shape, step.name));
-        d->in.failed |= krc_json_peek(&d->in) != ',' && krc_json_peek(&d->in) != '}';
-    }
-}
-
-static struct krc_hit take_json_hit(const struct krc_field_search *s, struct krc_decoding *d,
-                                    const struct krc_json_shape *shape)
+static inline struct krc_hit take_json_hit(const struct krc_field_search *s, struct krc_decoding *d,
+                                           const struct krc_json_shape *shape)
 {
     struct krc_hit hit = {KRC_HIT_JSON, .time_ms = -1};
     if (krc_json_take_text(&d->in, krc_bytes_of("null"))) {
@@ -120,6 +104,26 @@ static struct krc_hit take_json_hit(const struct krc_field_search *s, struct krc
         hit.end = hit.begin + krc_json_take_value(&d->in).len;
     }
     return hit;
+}
+
+/* One name can be found without reading the others. */
+static void find_in_container(struct krc_field_search *s, struct krc_decoding *d, uint64_t set,
+                              int depth, const struct krc_json_shape *shape)
+{
+    const struct krc_path_step step = *step_of(s, krc_first_path(set), depth);
+    bool is_one_path = (set & (set - 1)) == 0;
+    bool has_one_step = is_one_path || taking_step(s, set, depth, step) == set;
+    if (*d->in.p++ == '[' || step.name.len == 0 || !has_one_step) {
+        find_in_entries(s, d, set, depth, shape);
+        return;
+    }
+    while (krc_decoding_ok(d) && krc_json_find_member(&d->in, step.name)) {
+        if (is_one_path && step_of(s, krc_first_path(set), depth + 1) == NULL)
+            s->hits[krc_first_path(set)] = take_json_hit(s, d, shape_inside(shape, step.name));
+        else
+            find_in_json(s, d, set, depth + 1, shape_inside(shape, step.name));
+        d->in.failed |= krc_json_peek(&d->in) != ',' && krc_json_peek(&d->in) != '}';
+    }
 }
 
 static void find_in_json(struct krc_field_search *s, struct krc_decoding *d, uint64_t set,
@@ -140,8 +144,8 @@ static void find_in_json(struct krc_field_search *s, struct krc_decoding *d, uin
 }
 
 /* The text is in `out`, unless the paths read times. */
-static int find_in_document(struct krc_field_search *s, struct krc_bytes text,
-                            const struct krc_json_shape *shape, krc_error *error)
+static inline int find_in_document(struct krc_field_search *s, struct krc_bytes text,
+                                   const struct krc_json_shape *shape, krc_error *error)
 {
     struct krc_decoding d = {krc_cursor(text.data, text.len), .error = error};
     find_in_json(s, &d, s->next, s->depth, shape);
@@ -167,24 +171,15 @@ static int print(struct krc_field_search *s, const struct krc_value *value, size
 }
 
 /* For times, only quotes and brackets are checked, because a replay looks at each record. */
-static int take_document(struct krc_field_search *s, const struct krc_value *value,
-                         const struct krc_json_shape *shape, krc_error *error)
+int krc_search_json(struct krc_field_search *s, struct krc_bytes text,
+                    const struct krc_json_shape *shape, krc_error *error)
 {
     size_t begin;
     if (s->paths->reads_times)
-        return find_in_document(s, value->bytes, shape, error);
-    KRC_TRY(print(s, value, &begin, error));
+        return find_in_document(s, text, shape, error);
+    KRC_TRY(print(s, &(struct krc_value){KRC_VALUE_JSON, .bytes = text}, &begin, error));
     return find_in_document(s, (struct krc_bytes){s->out->data + begin, s->out->len - begin}, NULL,
                             error);
-}
-
-void krc_search_json(struct krc_field_search *s, struct krc_decoding *d,
-                     const struct krc_json_shape *shape)
-{
-    if (!krc_decoding_ok(d))
-        return;
-    const struct krc_value document = {KRC_VALUE_JSON, .bytes = krc_decoding_take_rest(d)};
-    d->rc = take_document(s, &document, shape, d->error);
 }
 
 /* ---- The values of a decoder ----------------------------------------------------------------- */
@@ -258,7 +253,7 @@ static int visit_on_paths(struct krc_field_search *s, const struct krc_value *va
 {
     if (value->type != KRC_VALUE_JSON)
         return take_value(s, value, error);
-    KRC_TRY(take_document(s, value, NULL, error));
+    KRC_TRY(krc_search_json(s, value->bytes, NULL, error));
     expect_item(s);
     return KRC_OK;
 }

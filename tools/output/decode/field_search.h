@@ -54,9 +54,9 @@ struct krc_field_search {
 void krc_field_search_begin(struct krc_field_search *s, const struct krc_paths *paths, uint64_t set,
                             struct krc_hit *hits, struct krc_buffer *out, size_t limit);
 
-/* Searches the JSON of `d`, unless `d` has failed already.  `shape` may be NULL.  For all other formats,
- * pass the search's visitor to their decoders. */
-void krc_search_json(struct krc_field_search *s, struct krc_decoding *d,
-                     const struct krc_json_shape *shape);
+/* Searches JSON.  `shape` may be NULL.  For all other formats, pass the search's visitor to their
+ * decoders. */
+int krc_search_json(struct krc_field_search *s, struct krc_bytes text,
+                    const struct krc_json_shape *shape, krc_error *error) KRC_MUST_USE;
 
 #endif

@@ -18,7 +18,7 @@ static inline int64_t time_of_ticks(int64_t ticks, int scale, int64_t seconds_pe
     if (ticks < 0)
         return NO_TIME;
     for (; scale > 0; scale--)
-        ticks /= 10;
+        ticks = (int64_t)((uint64_t)ticks / 10);
     return ticks < end / seconds_per_tick ? ticks * seconds_per_tick * 1000 : NO_TIME;
 }
 
@@ -35,7 +35,7 @@ static int64_t time_of_iso_text(struct krc_bytes text)
 }
 
 /* YYYYMMDD[hhmmss[fff[fff]]].  As a count, such a number would be before 1971, or after 2500. */
-static int64_t time_of_compact_date(struct krc_bytes digits)
+static inline int64_t time_of_compact_date(struct krc_bytes digits)
 {
     uint8_t text[sizeof "20240115T103000"];
     if ((digits.len != 8 && digits.len != 14 && digits.len != 17 && digits.len != 20) ||
@@ -51,7 +51,7 @@ static int64_t time_of_compact_date(struct krc_bytes digits)
 }
 
 /* The number of digits before the point tells the unit.  A double could round into the next hour. */
-static int64_t time_of_number(struct krc_json_number n)
+__attribute__((always_inline)) static inline int64_t time_of_number(struct krc_json_number n)
 {
     const uint8_t *digit = n.digits.data, *end = digit + n.digits.len;
     if (n.is_negative || n.count == SIZE_MAX)
@@ -137,7 +137,7 @@ int64_t krc_time_of_value(const struct krc_value *value, const char *unit)
 
 /* ---- JSON ------------------------------------------------------------------------------------ */
 
-static int64_t take_plain_time(struct krc_decoding *d)
+static inline int64_t take_plain_time(struct krc_decoding *d)
 {
     struct krc_buffer unescaped = {0};
     struct krc_bytes text;
@@ -175,7 +175,8 @@ static bool keeps_type(const struct krc_visitor *visitor)
 }
 
 /* A text that does not fit its schema, such as an ISO time for a timestamp, is read as a text. */
-static int64_t take_typed_time(struct krc_decoding *d, const struct krc_json_shape *shape)
+__attribute__((noinline)) static int64_t take_typed_time(struct krc_decoding *d,
+                                                         const struct krc_json_shape *shape)
 {
     const struct krc_cursor before = d->in;
     const struct krc_bytes token = krc_json_take_value(&d->in);

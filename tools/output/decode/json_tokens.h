@@ -54,8 +54,8 @@ static inline size_t krc_json_take_digits(struct krc_cursor *in, uint64_t *numbe
 {
     const uint8_t *first = in->p, *p = first;
     uint64_t n = *number;
-    for (; p < in->end && *p >= '0' && *p <= '9'; p++)
-        n = n * 10 + (*p - '0');
+    for (uint64_t digit; p < in->end && (digit = *p - (uint64_t)'0') <= 9; p++)
+        n = n * 10 + digit;
     *number = n;
     in->p = p;
     in->failed |= p == first;

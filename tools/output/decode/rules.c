@@ -296,10 +296,13 @@ bool krc_rule_has_fields(const struct krc_decode_rule *rule)
 
 void krc_rule_search(struct krc_decode_task *t, struct krc_field_search *search)
 {
-    if (t->rule->row->decode == decode_typed_json)
-        krc_search_json(search, &t->d, find_json_shape(t));
-    else
+    if (t->rule->row->decode != decode_typed_json) {
         t->rule->row->decode(t);
+        return;
+    }
+    const struct krc_json_shape *shape = find_json_shape(t);
+    if (krc_decoding_ok(&t->d))
+        t->d.rc = krc_search_json(search, krc_decoding_take_rest(&t->d), shape, t->d.error);
 }
 
 /* Of a type without a schema, by its name. */
