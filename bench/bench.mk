@@ -52,7 +52,7 @@ $B/krc_reader-before: $B/krc_reader.o
 
 # Each target bench-NAME prints its results.  RESULTS.md has those of the jobs that users compare, which
 # are listed here; such a target appends its sections to BENCH_APPEND.  The manual cites the others.
-BENCH_PARTS := headlines programs workers size sql bad-records decoding habits latency distance tiered connect archives files restore backup
+BENCH_PARTS := headlines programs workers size sql bad-records decoding calls habits latency distance tiered connect archives files restore backup
 BENCH_OUT = $(if $(BENCH_APPEND),>>$(BENCH_APPEND))
 BENCH_PYTHON = BUILD=$(BUILD) BROKERS=$(BROKERS) PYTHONPATH=$(BUILD)/python:$(PEERS)/wheel:tests/kafka \
                PYTHONPYCACHEPREFIX=$(abspath $B)/pycache python3 -B
@@ -130,6 +130,12 @@ bench-decoding: ## Avro, Protobuf and JSON in Python, beside the usual deseriali
 	@KRC=$(BUILD)/krc BUILD=$(BUILD) BROKERS=$(BROKERS) \
 	    PYTHONPATH=$(BUILD)/python:tests/kafka:tests/formats:$$(echo $(DRIVERS)/lib/*/site-packages) \
 	    $(JUDGES)/bin/python -B bench/decoding.py $(BENCH_OUT)
+
+.PHONY: bench-calls
+bench-calls: all $B/measure $B/krc_reader $(PEERS)/rdkafka-wheel $(PACKAGE)/_lists.abi3.so $(BROKERS)/$(NEWEST)/classes judges
+bench-calls: ## lookups, live traffic and Protobuf, each beside a reference
+	@KRC=$(BUILD)/krc BUILD=$(BUILD) BROKERS=$(BROKERS) PYTHONPATH=$(BUILD)/python:tests/kafka:tests/formats \
+	    $(JUDGES)/bin/python -B bench/cluster_jobs.py $(BENCH_OUT)
 
 .PHONY: bench-rebalances
 bench-rebalances: $B/measure $(BUILD)/krc ## 1,000 and 10,000 partitions of a cluster, also in a group
