@@ -336,7 +336,7 @@ int krc_poll_wait(krc *handle, int64_t until_ms, bool has_waited, krc_error *err
 }
 
 /* If `out` is NULL, no batch is delivered. */
-static KRC_INLINE int look_for_batch(krc *handle, krc_batch **out, krc_error *error)
+static inline int look_for_batch(krc *handle, krc_batch **out, krc_error *error)
 {
     for (;;) {
         KRC_TRY(krc_poll_follow(handle, error));

@@ -191,7 +191,7 @@ KRC_COLD static int end_reading(krc *handle, krc_error *error)
     return is_early ? interrupt_catching_up(handle, error) : 0;
 }
 
-static KRC_INLINE int look_for_record(krc *handle, krc_batch **next, krc_error *error)
+static inline int look_for_record(krc *handle, krc_batch **next, krc_error *error)
 {
     bool catches_up = handle->reader.catching_up.is_running;
     int rc;
