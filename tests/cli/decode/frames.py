@@ -198,6 +198,12 @@ def schemas_as_java_takes_them(folder, _):
     for encoding in ("utf-8-sig", "utf-16"):
         same(encoding, [{"A": {"b": {"n": 1}}}], values(*flags, *in_file(folder, text, encoding)))
     run("read", *flags, *in_file(folder, '[\n"lung"]')).expect(2).expect_word('"lung" at line 2')
+    described = text.replace('"x":NaN', '"doc":"Größe"')
+    same("a description", [{"A": {"b": {"n": 1}}}],
+         values(*flags, *in_file(folder, described, "cp1252")))
+    symbols = '{"type":"enum","name":"E",\n"symbols":["Größe"]}'
+    run("read", *flags, *in_file(folder, symbols, "cp1252")).expect(2).expect_word(
+        "line 2 is not UTF-8")
 
 
 def requests(folder, registry):

@@ -10,8 +10,8 @@
 
 #include "base/bytes.h"
 #include "base/index.h"
-#include "consumer/config/config.h"
 #include "output/decode/fingerprint.h"
+#include "output/decode/schema_text.h"
 
 enum { SCHEMA_FILES_MAX = 1000 };
 enum { INDEXED_MEMBERS_MIN = 32 }; /* a smaller object is searched from its start */
@@ -94,7 +94,7 @@ static const struct krc_json_documents *read_document(struct krc_schema_reading 
     struct krc_buffer text = {0};
     if (r->rc >= 0 && r->files == SCHEMA_FILES_MAX)
         r->rc = krc_fail(r->error, KRC_E_CORRUPT, "too many references");
-    if (r->rc >= 0 && (r->rc = krc_read_text(path, &text, r->error)) >= 0) {
+    if (r->rc >= 0 && (r->rc = krc_read_schema_text(path, &text, r->error)) >= 0) {
         r->files++;
         if ((r->rc = krc_json_documents_add(&r->documents, path, (char *)text.data, r->error)) < 0)
             krc_error_in(r->error, "%s", path);

@@ -16,6 +16,7 @@
 #include "output/decode/pack.h"
 #include "output/decode/protobuf.h"
 #include "output/decode/schema_file.h"
+#include "output/decode/schema_text.h"
 
 void krc_field_decoder_note_once(struct krc_field_decoder *d, enum krc_field_decoder_note which,
                                  const char *text)
@@ -425,7 +426,7 @@ static int parse_schema_file(struct krc_field_decoder *d, struct krc_decode_rule
     krc_error why;
     if (rule->row->format == KRC_SCHEMA_PROTOBUF)
         return parse_proto_file(rule, path, text, message, error);
-    int rc = text == NULL ? krc_read_text(path, &own, error) : KRC_OK;
+    int rc = text == NULL ? krc_read_schema_text(path, &own, error) : KRC_OK;
     text = text != NULL ? text : (const char *)own.data;
     if (rc >= 0 && (rc = is_json ? parse_json_file(d, rule, path, text, &why)
                                  : parse_avro_file(d, rule, text, &why)) < 0)
