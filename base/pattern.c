@@ -5,6 +5,7 @@
 #include "base/pattern.h"
 
 #define PCRE2_CODE_UNIT_WIDTH 0 /* the names of functions and types include the width */
+#include <krc-bindings.h>
 #include <pcre2.h>
 #include <stdlib.h>
 #include <string.h>
@@ -177,4 +178,13 @@ int krc_pattern_match(krc_pattern *p, const char *name, krc_error *error)
         error, KRC_E_INVALID,
         "cannot tell whether the regular expression \"%s\" matches %s (%s): simplify it", p->text,
         name, reason_of(rc).text);
+}
+
+int krc_topic_matches(const char *pattern, const char *topic, krc_error *error)
+{
+    krc_pattern *p = NULL;
+    KRC_TRY(krc_pattern_new(&p, pattern, error));
+    int rc = krc_pattern_match(p, topic, error);
+    krc_pattern_free(p);
+    return rc;
 }

@@ -147,6 +147,15 @@ KRC_API int krc_commit_exactly_async(krc *krc, const struct krc_exact_offset *of
                                      krc_committed_fn *done, void *arg,
                                      krc_error *error) KRC_MUST_USE;
 
+/* ---- Patterns -------------------------------------------------------------------------------- */
+
+/* Match the names of topics exactly as a subscription does. */
+
+/* Returns 1 if the regular expression selects the topic, and 0 if it does not.  KRC_E_INVALID: it is
+ * invalid, or the match has hit a limit. */
+KRC_API int krc_topic_matches(const char *pattern, const char *topic,
+                              krc_error *error) KRC_MUST_USE;
+
 /* ---- Properties ------------------------------------------------------------------------------ */
 
 /* List the properties, and explain a configuration to its user. */

@@ -224,6 +224,7 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_descriptor": (c_int, P, POINTER(c_int)),
     "krc_ended": (c_bool, P),
     "krc_is_ending": (c_bool, P),
+    "krc_topic_matches": (c_int, c_char_p, c_char_p, ERROR),
     "krc_last_error": (ERROR, P),
     "krc_batch_info": (None, P, POINTER(BatchInfo)),
     "krc_retry": (None, P),

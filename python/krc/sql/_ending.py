@@ -1,10 +1,10 @@
 """Makes a run with an end fail if records are missing, after it has saved all the others."""
 
 import logging
-import re
 from collections.abc import Collection, Iterable
 
 from .. import Kind, errors
+from .._calls import matches
 from ._retries import NAMES_MAX
 from ._tables import Loss
 
@@ -22,14 +22,9 @@ def denial(topic: str, readable: Collection[str]) -> str:
 
 
 def matching(topics: Collection[str], names: Iterable[str]) -> set[str]:
-    """Returns the topics that the patterns among `names` may match."""
-    found: set[str] = set()
-    for pattern in (name for name in names if name.startswith("^")):
-        try:
-            found |= {topic for topic in topics if re.search(pattern, topic)}
-        except re.error:  # only PCRE2 knows this syntax, and a loss must not go unnoticed
-            return set(topics)
-    return found
+    """Returns the topics that the patterns among `names` match."""
+    patterns = [name for name in names if name.startswith("^")]
+    return {topic for topic in topics if any(matches(pattern, topic) for pattern in patterns)}
 
 
 class Ending:

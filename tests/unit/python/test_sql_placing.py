@@ -618,5 +618,6 @@ def test_a_topic_is_looked_up_only_without_offsets_and_is_not_deleted_then(stage
 
 
 def test_the_names_of_a_subscription():
-    names = "a.c", "^(", "^x"
+    names = "a.c", "^x"
     assert [it for it in ("a.c", "abc", "xy", "yx") if is_subscribed(it, names)] == ["a.c", "xy"]
+    assert [it for it in ("a.c", "abc") if is_subscribed(it, [r"^\Qa.\E(?<rest>c)"])] == ["a.c"]
