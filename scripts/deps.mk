@@ -1,5 +1,5 @@
 # Required and optional libraries.  The build reports missing optional ones, and what krc then
-# lacks.  WITHOUT_ISAL=1, WITHOUT_XXHASH=1, WITHOUT_CURL=1 and WITHOUT_KERBEROS=1 leave them out.
+# lacks.  WITHOUT_ISAL=1, WITHOUT_CURL=1 and WITHOUT_KERBEROS=1 leave them out.
 
 # A static program loads no library, and Debian has no static ISA-L.
 ifeq ($(VARIANT),static)
@@ -31,15 +31,9 @@ else
 LOST += "note: built without ISA-L (libisal-dev): gzip and checksums take two to six times as long"
 endif
 
-# Only its header is used.  Before 0.8, XXH3 was experimental.
-HAVE_XXHASH := $(if $(WITHOUT_XXHASH),,$(shell $(PKG) --exists 'libxxhash >= 0.8' 2>/dev/null && echo y))
-ifeq ($(HAVE_XXHASH),y)
-$(BUILD)/tools/migrate/match/hash.o: ALL_CFLAGS += -DKRC_WITH_XXHASH $(shell $(PKG) --cflags libxxhash)
-else
-LOST += "note: built without xxHash (libxxhash-dev): krc compare takes up to twice as long"
-endif
-$(eval $(call remember,HAVE_XXHASH))
-$(BUILD)/tools/migrate/match/hash.o: $(OPTIONS)/HAVE_XXHASH
+# Only its header is used, and not by the core.  Before 0.8, XXH3 was experimental.
+MISSING += $(if $(filter core,$(MAKECMDGOALS))$(shell $(PKG) --exists 'libxxhash >= 0.8' 2>/dev/null && echo y),,libxxhash)
+$(BUILD)/tools/migrate/match/hash.o: ALL_CFLAGS += $(shell $(PKG) --cflags libxxhash 2>/dev/null)
 
 # libcurl is not linked, but loaded by base/curl.c.
 HAVE_CURL := $(if $(WITHOUT_CURL),,$(shell $(PKG) --exists libcurl 2>/dev/null && echo y))
@@ -61,8 +55,8 @@ endif
 deps:
 	@for tool in $(firstword $(CC)) pkg-config; do command -v $$tool >/dev/null || \
 	    { echo "missing program: $$tool" >&2; scripts/setup show >&2; exit 1; }; done
-ifneq ($(MISSING),)
-	@echo "missing libraries (pkg-config does not find them): $(MISSING)" >&2
+ifneq ($(strip $(MISSING)),)
+	@echo "missing libraries (pkg-config does not find them): $(strip $(MISSING))" >&2
 	@scripts/setup show >&2
 	@exit 1
 endif

@@ -424,7 +424,7 @@ slow-parts: # for .github/workflows/slow.yml, which ends a job after six hours
 
 .PHONY: check-minimal
 check-minimal: ## the unit tests of a build without ISA-L, libcurl and Kerberos, and with OpenSSL and PCRE2 linked
-	+@$(MAKE) --no-print-directory unit WITHOUT_ISAL=1 WITHOUT_XXHASH=1 WITHOUT_CURL=1 WITHOUT_KERBEROS=1 LINK_OPENSSL=1 LINK_PCRE2=1 BUILD=build/plain
+	+@$(MAKE) --no-print-directory unit WITHOUT_ISAL=1 WITHOUT_CURL=1 WITHOUT_KERBEROS=1 LINK_OPENSSL=1 LINK_PCRE2=1 BUILD=build/plain
 
 .PHONY: check-sanitized
 check-sanitized: ## unit, command and format tests, the simulation and real brokers, with ASan and UBSan

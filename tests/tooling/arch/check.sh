@@ -7,7 +7,7 @@ machine=$1
 build=build/arch/$machine
 root=$PWD/$build/root
 packages="libc6-dev libstdc++-12-dev libuv1-dev libsqlite3-dev libzstd-dev liblz4-dev zlib1g-dev
-    libssl-dev libpcre2-dev libsnappy-dev check sqlite3"
+    libssl-dev libpcre2-dev libxxhash-dev libsnappy-dev check sqlite3"
 
 # Unpacks Debian's libraries for an architecture into $root.  apt gets a state of its own, so nothing
 # is installed.
@@ -33,7 +33,7 @@ make_root() { # make_root ARCHITECTURE
 
 run_tests() { # run_tests VARIABLE=VALUE...
     CK_TIMEOUT_MULTIPLIER=10 exec make --no-print-directory BUILD="$build" WERROR=1 CFLAGS=-g0 \
-        WITHOUT_ISAL=1 WITHOUT_XXHASH=1 WITHOUT_CURL=1 WITHOUT_KERBEROS=1 WITHOUT_PROTOBUF=1 "$@" portable
+        WITHOUT_ISAL=1 WITHOUT_CURL=1 WITHOUT_KERBEROS=1 WITHOUT_PROTOBUF=1 "$@" portable
 }
 
 emulate() { # emulate ARCHITECTURE TRIPLE EMULATOR COMPILER [LDFLAGS]
@@ -116,6 +116,7 @@ link_for_macos() {
     stand_in zlib z
     stand_in openssl ssl crypto
     stand_in libpcre2-8 pcre2-8
+    stand_in libxxhash xxhash
     printf 'void %s(void) {}\n' iconv iconv_open iconv_close >"$root/lib/iconv.c" # Zig lacks Apple's libiconv
     $cc -O0 -g0 -dynamiclib "$root/lib/iconv.c" -o "$root/lib/libiconv.dylib"
     python=$(basename "$(realpath /usr/bin/python3)")

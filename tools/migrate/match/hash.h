@@ -1,6 +1,5 @@
 /*
- * The hash of records, for migrations and comparisons: XXH3 if xxHash is installed, else SipHash.
- * So its values depend on the build, and must not be stored.
+ * The hash of records, for migrations and comparisons, is xxHash's XXH3.
  */
 #ifndef KRC_MIGRATE_MATCH_HASH_H
 #define KRC_MIGRATE_MATCH_HASH_H
@@ -14,8 +13,5 @@ struct krc_content {
 /* These hash bytes to 128 bits and to 64 bits. */
 struct krc_content krc_content_digest(struct krc_bytes bytes);
 uint64_t krc_content_hash(struct krc_bytes bytes, uint64_t seed);
-
-/* SipHash-1-3; the key is the seed, followed by zeros.  Every build has it, so that it is tested. */
-struct krc_content krc_siphash(struct krc_bytes bytes, uint64_t seed);
 
 #endif

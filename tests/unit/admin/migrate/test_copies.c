@@ -245,16 +245,6 @@ START_TEST(other_fields_are_named)
 }
 END_TEST
 
-/* By `openssl mac`, with c-rounds:1, d-rounds:3 and size:16. */
-START_TEST(the_fallback_is_siphash)
-{
-    struct krc_content empty = krc_siphash(build_text(""), 0);
-    struct krc_content fox = krc_siphash(build_text("The quick brown fox ran"), 0);
-    ck_assert(empty.low == 0x2134935d61d9b40d && empty.high == 0xb91c5ed031fb3303);
-    ck_assert(fox.low == 0x37de48fac2cda2b9 && fox.high == 0xcd9503d1fcdf2520);
-}
-END_TEST
-
 /* ---- Many partitions, and large ones --------------------------------------------------------- */
 
 static int take_in_order(void *arg, const struct krc_migration *m, krc_error *own)
@@ -374,7 +364,6 @@ int main(void)
         other_headers_are_named,
         a_header_is_added_from_some_record_on,
         other_fields_are_named,
-        the_fallback_is_siphash,
         more_partitions_than_are_searched_at_once,
         more_records_than_are_kept,
         foreign_records_long_before_the_place,
