@@ -254,7 +254,7 @@ static void moved(struct krc_source *source)
     struct krc_cluster_source *s = krc_cluster_source_of(source);
     krc_source_forget_tail(s);
     krc_query_drop(&s->fetch->query);
-    krc_fetch_discard(s->fetch);
+    krc_fetch_seek(s->fetch);
     s->fetch->rc = KRC_OK;
     s->fetch->until = INT64_MAX;
     s->fetch->end_kind = KRC_END_NONE;

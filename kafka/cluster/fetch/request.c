@@ -190,6 +190,13 @@ static int32_t fetch_wait_ms(const struct krc_session *session, struct krc_parti
     return (int32_t)krc_sooner(INT32_MAX, s->fetch_max_wait_ms * times);
 }
 
+/* Returns about as long as a new connection takes.  The minimum limits how often one is opened. */
+static int64_t reconnecting_ms(const struct krc_conn *conn)
+{
+    enum { LEAST_MS = 20, ROUND_TRIPS = 8 };
+    return LEAST_MS + ROUND_TRIPS * krc_sooner(conn->round_trip_ms, INT32_MAX);
+}
+
 static int send(struct krc_session *session, struct krc_conn *conn,
                 struct krc_partition_fetch **list, size_t count, krc_error *error)
 {
@@ -229,6 +236,8 @@ static int send(struct krc_session *session, struct krc_conn *conn,
     session->in_flight = true;
     session->sent_at_ms = fetching->link->now_ms;
     session->wait_ms = wait_ms;
+    session->is_outdated = false;
+    session->patient_to_ms = session->sent_at_ms + reconnecting_ms(conn);
     fetching->rotation =
         fetching->rotation != NULL ? fetching->rotation->next : fetching->list->next;
     return KRC_OK;
@@ -330,19 +339,45 @@ static int64_t usual_end(const struct krc_session *session)
     return session->sent_at_ms + session->fetching->link->settings.fetch_max_wait_ms;
 }
 
-/* Closes the connection when another partition must be fetched during an extended wait.  A broker
- * responds in order, so a new request would be delayed too. */
+void krc_fetch_seek(struct krc_partition_fetch *r)
+{
+    krc_fetch_discard(r);
+    if (r->in_flight)
+        r->session->is_outdated = true;
+}
+
+/* Returns whether a new connection would bring the records after a seek sooner than this one. */
+static bool delays_seek(const struct krc_session *session, const struct krc_conn *conn)
+{
+    int64_t now_ms = session->fetching->link->now_ms;
+    return session->is_outdated && now_ms >= session->patient_to_ms && conn->in_flight == 1 &&
+           !krc_conn_has_partial_response(conn) &&
+           now_ms + reconnecting_ms(conn) < session->sent_at_ms + session->wait_ms;
+}
+
+/* Before the usual end of the wait, only a partition that is known to have records counts. */
+static bool is_held_up(struct krc_partition_fetch *r, const struct krc_session *session,
+                       const struct krc_node *node)
+{
+    return is_fetchable(r) && node_of(r) == node && !is_asked_for(r, session) &&
+           !krc_fetch_is_remote(r) &&
+           (r->fetching->link->now_ms >= usual_end(session) ||
+            krc_fetch_next_offset(r) < krc_fetch_visible_end(r));
+}
+
+/* Closes the connection when a partition must be fetched during an extended wait, or after a seek
+ * during any wait.  A broker responds in order, so a new request would be delayed too. */
 static void cut_short(struct krc_session *session, struct krc_node *node)
 {
     struct krc_fetching *fetching = session->fetching;
     int32_t id = session->id;
     struct krc_partition_fetch *r = fetching->list;
     if (!session->in_flight || session->purpose == KRC_FETCH_FULL_WAIT ||
-        fetching->link->now_ms < usual_end(session) ||
-        fetching->link->now_ms >= session->sent_at_ms + session->wait_ms)
+        fetching->link->now_ms >= session->sent_at_ms + session->wait_ms ||
+        (fetching->link->now_ms < usual_end(session) &&
+         !delays_seek(session, node->conns[KRC_FOR_FETCHING])))
         return;
-    while (r != NULL && (!is_fetchable(r) || node_of(r) != node || is_asked_for(r, session) ||
-                         krc_fetch_is_remote(r)))
+    while (r != NULL && !is_held_up(r, session, node))
         r = r->next;
     if (r == NULL) {
         note_miss(session);
@@ -459,6 +494,9 @@ static int64_t fetch_next(const struct krc_session *session, int64_t next_ms)
         next_ms = krc_sooner(next_ms, session->rest_to_ms);
     if (session->in_flight && usual_end(session) > fetching->link->now_ms)
         next_ms = krc_sooner(next_ms, usual_end(session));
+    if (session->in_flight && session->is_outdated &&
+        session->patient_to_ms > fetching->link->now_ms)
+        next_ms = krc_sooner(next_ms, session->patient_to_ms);
     return next_ms;
 }
 

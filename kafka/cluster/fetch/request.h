@@ -10,6 +10,10 @@
  * records is in flight or about to be sent. */
 bool krc_fetch_expects_more(struct krc_partition_fetch *fetch);
 
+/* As krc_fetch_discard, for a seek.  The next fetch need not wait until the broker has given up on
+ * finding records at the old offset. */
+void krc_fetch_seek(struct krc_partition_fetch *fetch);
+
 /* Sends the requests that are due; returns when to call again. */
 int64_t krc_fetching_tick(struct krc_fetching *fetching);
 

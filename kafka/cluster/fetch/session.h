@@ -65,6 +65,8 @@ struct krc_session {
     int32_t sent_max_bytes; /* the size limit of the last request */
     int64_t sent_at_ms;     /* when the last request was sent */
     int32_t wait_ms;        /* how long the broker may delay its response to the last request */
+    bool is_outdated;       /* a partition of the last request has had a seek since */
+    int64_t patient_to_ms;  /* until then, even an outdated request is waited for */
     enum krc_fetch_purpose purpose; /* the purpose of the last request */
     struct krc_probe_turns probes;
     bool nothing_came;  /* the last response had neither records nor errors */

@@ -154,6 +154,46 @@ START_TEST(the_long_wait_is_cut_short)
 }
 END_TEST
 
+/* Returns how many connections are opened for the seek in `ms` milliseconds. */
+static int seek_while_idle(int64_t offset, int64_t ms)
+{
+    int before = sim.requests[KRC_API_API_VERSIONS];
+    forget_trace();
+    reader_seek(&readers.list[0], offset);
+    sim_run(ms);
+    return sim.requests[KRC_API_API_VERSIONS] - before;
+}
+
+START_TEST(a_seek_does_not_wait_for_an_idle_fetch)
+{
+    catch_up();
+    ck_assert_int_eq(seek_while_idle(0, 10), 1);
+    ck_assert_int_eq(said("records 0-4"), 1);
+    /* The next fetch has just been sent, so it gets some time. */
+    ck_assert_int_eq(seek_while_idle(0, 5), 0);
+    sim_run(50);
+    ck_assert_int_eq(said("records 0-4"), 1);
+    ck_assert_int_eq(said("t-1 records"), 0);
+}
+END_TEST
+
+START_TEST(a_seek_to_the_end_keeps_the_connection)
+{
+    catch_up();
+    ck_assert_int_eq(seek_while_idle(5, 2000), 0);
+}
+END_TEST
+
+START_TEST(a_seek_keeps_the_connection_to_a_distant_broker)
+{
+    sim.delay_ms = 80;
+    catch_up();
+    sim_run(2000);
+    ck_assert_int_eq(seek_while_idle(0, 2000), 0);
+    ck_assert_int_eq(said("records 0-4"), 1);
+}
+END_TEST
+
 /* While a partition waits after an error, fetches do not wait longer, so no new connection is
  * needed. */
 START_TEST(not_after_an_error)
@@ -444,6 +484,9 @@ int main(void)
         many_idle_partitions_are_fetched_less_often,
         not_with_a_larger_fetch_min_bytes,
         the_long_wait_is_cut_short,
+        a_seek_does_not_wait_for_an_idle_fetch,
+        a_seek_to_the_end_keeps_the_connection,
+        a_seek_keeps_the_connection_to_a_distant_broker,
         not_after_an_error,
         the_broker_lacks_the_session,
         the_epoch_is_wrong,
