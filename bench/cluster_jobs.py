@@ -39,7 +39,7 @@ from topics import Registry, Topic, array, field, record
 
 RUNS, SCALE = int(os.environ.get("BENCH_RUNS", 3)), float(os.environ.get("BENCH_SCALE", 1))
 KRC, WIDE, LIVE_PARTITIONS, LIVE_RATE = f"{BUILD}/krc", 48, 12, 300
-ORDERS, CALLS, LIVE_RECORDS, MESSAGES = (int(n * SCALE) for n in (240_000, 500, 900, 100_000))
+ORDERS, CALLS, LIVE_RECORDS, MESSAGES = (int(n * SCALE) for n in (240_000, 300, 900, 100_000))
 KAFKA_DEFAULTS = "connections.max.idle.ms=600000\nlog.retention.check.interval.ms=300000\n"
 ORDER = record("Order", id="long", item="string", count="int")
 Row = list[str]
@@ -212,9 +212,13 @@ class Jobs:
     def live_c(self) -> Iterator[Row]:
         def once() -> list[tuple[float, object]]:
             programs = f"{BUILD}/bench/krc_reader", f"{BUILD}/peers/rdkafka-wheel"
-            limits = str(LIVE_PARTITIONS), str(LIVE_RECORDS / LIVE_RATE + 2)
+            limits = str(LIVE_PARTITIONS), str(LIVE_RECORDS / LIVE_RATE + 3)
             runs = self.follow(lambda name: [[it, self.servers, name, *limits] for it in programs])
-            return [(run.cpu[0], sorted(run.said[0].split()[::2])) for run in runs]
+            offsets = [sorted(run.said[0].split()[::2]) for run in runs]
+            for program, seen in zip(programs, offsets, strict=True):
+                if len(seen) != LIVE_RECORDS:
+                    raise SystemExit(f"{program} has read {len(seen)} records in {limits[1]} s")
+            return [(run.cpu[0], seen) for run, seen in zip(runs, offsets, strict=True)]
 
         yield row("live traffic in C", "librdkafka", "CPU", [once() for _ in range(RUNS)])
 
