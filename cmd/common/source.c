@@ -204,7 +204,9 @@ int cmd_load_properties(void *target, const struct cmd_flag *flag, const char *t
 
 int cmd_check_value(const char *typed, const char *value, const char *fault)
 {
-    if (fault != NULL && strstr(fault, "out of memory") != NULL) {
+    /* These two are faults of the machine, and not of the value. */
+    if (fault != NULL &&
+        (strstr(fault, "out of memory") != NULL || strstr(fault, "cannot load PCRE2") != NULL)) {
         cmd_say("%s \"%s\": %s", typed, value, fault);
         return CMD_FAILED;
     }

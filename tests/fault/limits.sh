@@ -48,7 +48,7 @@ full() { # full FILE ARGUMENTS...: the run must fail, and name a matching file
     run 1 "$@"
     same "$* says what" 1 \
         "$(grep -Ec "^krc: cannot .*$disk/$file.*(No space left|room on the disk|disk is full)" "$dir/err")"
-    same "$* says no more" 1 "$(wc -l <"$dir/err")"
+    same "$* says no more" 1 "$(grep -vc '^krc: txns-open-0: ' "$dir/err")" # it may have read that log
 }
 
 full 'to/.*jsonl' replay -q -d "$LOGS" --to "$disk/to"

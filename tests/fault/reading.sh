@@ -45,4 +45,4 @@ for calls_of in open stat list read; do
     sweep fail $calls_of 'Input/output error' verify -d "$dir/data"
 done
 sweep eintr read 'a read is repeated, so no cause is expected' verify -d "$dir/data"
-sweep fail malloc 'out of memory|Cannot allocate memory' verify -d "$dir/data" -t '^txns'
+sweep fail malloc 'out of memory|Cannot allocate memory|cannot load PCRE2' verify -d "$dir/data" -t '^txns'
