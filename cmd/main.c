@@ -80,5 +80,7 @@ int main(int argc, char **argv)
     krc_use_aws();
     krc_use_work_between_polls();
     cmd_know_commands(cmd_commands);
-    return cmd_end(run(argc, argv));
+    int status = cmd_end(run(argc, argv));
+    cmd_print_last_line();
+    return status;
 }

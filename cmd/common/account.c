@@ -124,10 +124,18 @@ static void print_misjudged_json(struct krc_json_line *line)
 
 /* ---- Accounts -------------------------------------------------------------------------------- */
 
-static void print_json(const struct cmd_account *accounts, size_t count, size_t shown)
+/* The line of --account json.  It is kept until the end, because closing may still print messages. */
+static char *last_line;
+
+static int keep_json(const struct cmd_account *accounts, size_t count, size_t shown,
+                     krc_error *error)
 {
+    static size_t len;
     int64_t numbers[NUMBERS];
-    struct krc_json_line line = krc_line_begin(stderr);
+    FILE *out = open_memstream(&last_line, &len);
+    if (out == NULL)
+        return cmd_error(error, KRC_E_NOMEM, "out of memory");
+    struct krc_json_line line = krc_line_begin(out);
     krc_line_open(&line, "partitions", '[');
     for (size_t n = 0; n < count; n++) {
         krc_line_open(&line, NULL, '{');
@@ -142,6 +150,20 @@ static void print_json(const struct cmd_account *accounts, size_t count, size_t 
     if (misjudged.count > 0)
         print_misjudged_json(&line);
     krc_line_end(&line);
+    bool is_whole = !ferror(out);
+    if (fclose(out) == 0 && is_whole && last_line != NULL)
+        return KRC_OK;
+    free(last_line);
+    last_line = NULL;
+    return cmd_error(error, KRC_E_NOMEM, "out of memory");
+}
+
+void cmd_print_last_line(void)
+{
+    if (last_line != NULL)
+        fputs(last_line, stderr);
+    free(last_line);
+    last_line = NULL;
 }
 
 int cmd_report_accounts(const struct cmd_messages *messages, const struct cmd_account *accounts,
@@ -149,16 +171,15 @@ int cmd_report_accounts(const struct cmd_messages *messages, const struct cmd_ac
 {
     size_t shown = messages->shows_filtered ? NUMBERS : NUMBERS - 1;
     int rc = KRC_OK;
-    flockfile(stderr); /* the thread of --metrics-file may report a failure */
     if (messages->account_json)
-        print_json(accounts, count, shown);
-    else if (!messages->quiet && cmd_log_is_json())
+        return keep_json(accounts, count, shown, error);
+    flockfile(stderr); /* the thread of --metrics-file may report a failure */
+    if (!messages->quiet && cmd_log_is_json())
         log_accounts(accounts, count, shown);
     else if (!messages->quiet && count > 0)
         rc = print_table(accounts, count, shown, error);
     funlockfile(stderr);
-    if (!messages->account_json)
-        print_misjudged();
+    print_misjudged();
     return rc;
 }
 

@@ -41,4 +41,7 @@ void cmd_drop_events(krc *handle);
 int cmd_report_accounts(const struct cmd_messages *messages, const struct cmd_account *accounts,
                         size_t count, krc_error *error) KRC_MUST_USE;
 
+/* Prints the accounts if they were reported as JSON.  Nothing may be printed afterwards. */
+void cmd_print_last_line(void);
+
 #endif
