@@ -30,6 +30,7 @@ from ._consumer import Consumer
 from ._findings import Finding, Findings, FindingSeverity, Outcome
 from ._lists import Record
 from ._native import lib as _lib
+from ._patterns import topic_matches
 from ._properties import resolve_properties
 from ._replay import replay
 from ._stats import Stats
@@ -44,7 +45,7 @@ __all__ = ["EARLIEST", "LATEST", "NO_END", "PRESENT_END", "STORED", "Account", "
            "Range", "ReplayResult", "Sample", "Stats", "errors", "read", "replay", "until_time"]
 __all__ += ["GroupMetadata", "Kind", "Finding", "Findings", "FindingSeverity", "Outcome"]
 __all__ += ["Checkpoint", "CommittedOffset", "Rebalance"]
-__all__ += ["Properties", "TokenSource", "resolve_properties"]
+__all__ += ["Properties", "TokenSource", "resolve_properties", "topic_matches"]
 __all__ += ["Admin", "AdminProgress", "Change", "ChangeStatus", "Committed", "Group", "Lag",
             "Member", "Migration", "OffsetRange", "Offsets", "Plan", "Transaction",
             "TransactionState", "TransactionSummary", "TransactionalId", "Transactions", "Verdict"]

@@ -143,14 +143,6 @@ def call(function: Callable[..., int], *arguments: object) -> None:
         raise exception_of(error)
 
 
-def matches(pattern: str, topic: str) -> bool:
-    """Python's own regular expressions have another syntax than subscriptions."""
-    error = _native.Error()
-    if (result := lib.krc_topic_matches(text(pattern), text(topic), error)) < 0:
-        raise exception_of(error)
-    return bool(result)
-
-
 def event_of(struct: _native.Event) -> Event:
     event_type, topic, partition, first, end, account, message, kind, _ = values_of(struct)
     return Event(EventType(event_type), topic, partition, first, end, account, message, Kind(kind),

@@ -3,8 +3,7 @@
 import logging
 from collections.abc import Collection, Iterable
 
-from .. import Kind, errors
-from .._calls import matches
+from .. import Kind, errors, topic_matches
 from ._retries import NAMES_MAX
 from ._tables import Loss
 
@@ -24,7 +23,7 @@ def denial(topic: str, readable: Collection[str]) -> str:
 def matching(topics: Collection[str], names: Iterable[str]) -> set[str]:
     """Returns the topics that the patterns among `names` match."""
     patterns = [name for name in names if name.startswith("^")]
-    return {topic for topic in topics if any(matches(pattern, topic) for pattern in patterns)}
+    return {topic for topic in topics if any(topic_matches(it, topic) for it in patterns)}
 
 
 class Ending:

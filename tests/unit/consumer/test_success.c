@@ -160,6 +160,7 @@ static void call_with_log_directory(void)
     call_arrow();
     call_decoder();
     SUCCEEDS(krc_check_archives, config, NULL, 0);
+    SUCCEEDS(krc_topic_matches, "^t", "other");
     call_replay("from-directory");
     krc_buffer_free(&make_bytes);
 }
