@@ -37,6 +37,7 @@ static void close_table(void)
     krc_store_close(store);
 }
 
+/* Writes records, and inserts them as a commit does. */
 static int put(int64_t offset, const struct build_record *records, int count)
 {
     struct krc_buffer bytes = {0}, scratch = {0};
@@ -50,7 +51,9 @@ static int put(int64_t offset, const struct build_record *records, int count)
     ck_assert_int_eq(krc_records_open(&item.records, bytes.data, &item.batch.header, NULL, 1 << 20,
                                       &scratch, &error),
                      KRC_OK);
-    int rc = krc_table_sink.write(&sink, &item, &error);
+    ck_assert_int_eq(krc_table_sink.write(&sink, &item, &error), KRC_OK);
+    int rc = krc_table_sink.store(&sink, &error);
+    krc_table_sink.close(&sink);
     krc_buffer_free(&bytes);
     krc_buffer_free(&scratch);
     return rc;
@@ -138,6 +141,7 @@ START_TEST(a_table_that_is_gone)
     open_table();
     close_table();
     open_table();
+    ck_assert_int_eq(krc_store_begin(store, &error), 0);
     ck_assert_int_eq(put_value(0, "one"), KRC_OK);
     ck_assert_int_eq(krc_store_put(store, "g", "t", 0, &stored, &error), 0);
     ck_assert_int_eq(krc_store_commit(store, &error), 0);
