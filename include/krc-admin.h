@@ -20,10 +20,10 @@
  * Conventions
  *
  * The conventions of krc.h apply, as well as these:
- *   - Results are lists.  `_count` is the number of rows, `_at` returns a row or NULL after the
- *     last, `_find` returns a row or NULL, and `_free` releases the list with all its rows and
- *     strings.  A list stays valid after its handle is closed.  A call that fails sets it to NULL,
- *     which counts as an empty list.
+ *   - Results are lists, whose functions are declared with their type.  `_count` is the number of
+ *     rows, `_at` returns a row or NULL after the last, `_find` returns a row or NULL, and `_free`
+ *     releases the list with all its rows and strings.  A list stays valid after its handle is
+ *     closed.  A call that fails sets it to NULL, which counts as an empty list.
  *   - Rows belong to the library, and later versions may add fields at their ends.  Read them
  *     through the pointers that you get; do not allocate them, or use their size.  Enums may gain
  *     values.
@@ -75,7 +75,7 @@ typedef struct krc_admin krc_admin;
 KRC_API int krc_admin_open(krc_admin **admin, const krc_config *config,
                            krc_error *error) KRC_MUST_USE;
 
-/* Closes a handle.  The lists that it has returned stay valid. */
+/* Closes a handle. */
 KRC_API void krc_admin_close(krc_admin *admin);
 
 /*
@@ -194,17 +194,9 @@ struct krc_group {
 
 /* A list of groups, sorted by group id. */
 typedef struct krc_group_list krc_group_list;
-
-/* Returns the number of groups. */
 KRC_API size_t krc_group_count(const krc_group_list *groups);
-
-/* Returns the i-th group, or NULL after the last one. */
 KRC_API const struct krc_group *krc_group_at(const krc_group_list *groups, size_t i);
-
-/* Returns the group with this id, or NULL if the list does not contain it. */
 KRC_API const struct krc_group *krc_group_find(const krc_group_list *groups, const char *id);
-
-/* Frees the list, with all its rows and strings. */
 KRC_API void krc_group_list_free(krc_group_list *groups);
 
 /*
@@ -212,10 +204,9 @@ KRC_API void krc_group_list_free(krc_group_list *groups);
  * cannot be read is listed with its error.  Groups that do not consume topics, such as those of
  * Kafka Connect, are not listed.
  *
- * Brokers omit the groups in a partition of __consumer_offsets that has no leader or is moving.  If
- * a partition stays in this state for five seconds, the call fails with KRC_E_TIMEOUT.  krc can
- * detect the omission only with Describe on all groups, or on __consumer_offsets.  With the option
- * "partial", the call returns the other groups, and adds the finding groups-missing.
+ * If brokers omit the groups of an unavailable partition of __consumer_offsets, the call fails with
+ * KRC_E_TIMEOUT (docs/reference/connections.md).  With the option "partial", it returns the other
+ * groups, and adds the finding groups-missing.
  *   - KRC_E_NOT_FOUND: the group or the store does not exist, or the log directory has no
  *     __consumer_offsets.
  *   - KRC_E_CORRUPT, KRC_E_UNSUPPORTED: a record of __consumer_offsets is damaged, or has a newer
@@ -280,19 +271,11 @@ struct krc_committed {
 /* A list of committed offsets, sorted by group, topic and partition, with one row per
  * combination. */
 typedef struct krc_committed_list krc_committed_list;
-
-/* Returns the number of offsets. */
 KRC_API size_t krc_committed_count(const krc_committed_list *offsets);
-
-/* Returns the i-th offset, or NULL after the last one. */
 KRC_API const struct krc_committed *krc_committed_at(const krc_committed_list *offsets, size_t i);
-
-/* Returns the offset of this group and partition, or NULL if the list does not contain it. */
 KRC_API const struct krc_committed *krc_committed_find(const krc_committed_list *offsets,
                                                        const char *group, const char *topic,
                                                        int32_t partition);
-
-/* Frees the list, with all its rows and strings. */
 KRC_API void krc_committed_list_free(krc_committed_list *offsets);
 
 /*
@@ -401,8 +384,8 @@ enum krc_text_format {
 
 /*
  * Parses offsets in any krc_text_format, including the variations that spreadsheets and other tools
- * write, and the offsets of Spark and Kafka Connect (docs/migrate/offsets.md).  Only the topic, the
- * partition and the offset are required.  Option:
+ * write, and the offsets of Spark and Kafka Connect (docs/reference/offset-files.md).  Only the
+ * topic, the partition and the offset are required.  Option:
  *
  *     group  the group for rows that name no group.  If the text has a single group, this name
  *            replaces it.  If the text has several groups, including this group, only its rows are
@@ -463,18 +446,10 @@ struct krc_lag {
 
 /* A list of lags, in the same order as the committed offsets that were measured. */
 typedef struct krc_lag_list krc_lag_list;
-
-/* Returns the number of lags. */
 KRC_API size_t krc_lag_count(const krc_lag_list *lags);
-
-/* Returns the i-th lag, or NULL after the last one. */
 KRC_API const struct krc_lag *krc_lag_at(const krc_lag_list *lags, size_t i);
-
-/* Returns the lag of this group and partition, or NULL if the list does not contain it. */
 KRC_API const struct krc_lag *krc_lag_find(const krc_lag_list *lags, const char *group,
                                            const char *topic, int32_t partition);
-
-/* Frees the list, with all its rows and strings. */
 KRC_API void krc_lag_list_free(krc_lag_list *lags);
 
 /*
@@ -529,18 +504,10 @@ struct krc_change {
 /* A list of changes, sorted by group, topic and partition.  A migration sorts by the names in the
  * source. */
 typedef struct krc_plan krc_plan;
-
-/* Returns the number of changes. */
 KRC_API size_t krc_plan_count(const krc_plan *plan);
-
-/* Returns the i-th change, or NULL after the last one. */
 KRC_API const struct krc_change *krc_plan_at(const krc_plan *plan, size_t i);
-
-/* Returns the change of this group and partition, or NULL if the list does not contain it. */
 KRC_API const struct krc_change *krc_plan_find(const krc_plan *plan, const char *group,
                                                const char *topic, int32_t partition);
-
-/* Frees the plan, with all its rows and strings. */
 KRC_API void krc_plan_free(krc_plan *plan);
 
 /* Where a reset moves a group. */
@@ -704,34 +671,22 @@ struct krc_migration {
  * not moved.  The `source` handle gets a note if a group has members, or if a transaction has a
  * newer offset pending.
  *
- * krc searches the copy for the record at each offset, by key, value, headers and timestamp, and
- * compares the unread records.  If the match is uncertain, krc chooses an earlier offset.  A
- * partition whose search fails gets KRC_CHANGE_NOT_FOUND, and does not fail the call, so check
+ * A partition whose search fails gets KRC_CHANGE_NOT_FOUND, and does not fail the call, so check
  * krc_plan_is_complete.  The progress function gets each partition when its search ends, before the
- * result is compared with the group's offset in the target.  All groups of a partition are searched
- * together, and share the records that are read.  Options:
+ * result is compared with the group's offset in the target.
  *
- *     to-group           the group's name in the target (default: the same name)
- *     map-topic          OLD=NEW: a topic's name in the target; repeatable
- *     topic-prefix       the prefix that the target adds to the names of all other topics
- *     force              rewind the target group even if it is ahead, and move a group even if the
- *                        copy is incomplete for it (else KRC_CHANGE_SKIPPED)
- *     skip-active        skip a group that has members in either cluster (KRC_CHANGE_SKIPPED); this
- *                        always applies when several groups are migrated
- *     drop-metadata      commit the offsets without their metadata
- *     report             a file that gets a JSON line for each partition that is found or
- *                        committed.  If the file exists, the run resumes from it: it skips the
- *                        partitions that were committed and still have an offset in the target, and
- *                        searches the other partitions again
- *     same-offsets       copy the offsets unchanged, without comparing records; this needs no logs
- *     count-records      during a long comparison, also call the progress function without a
- *                        `change`, but with the number of records in `read`
- *     no-json            leave `json` NULL in the rows, which saves most of their memory
- *     ignore-timestamps  do not compare timestamps; krc must then read both logs completely
- *     ignore-header      the name of a header that is not compared; repeatable
- *     ignore-headers     do not compare any headers
- *     window-ms          how far timestamps may go back within a log (default 120000)
- *     unread-max         how many unread records of a partition to compare (default: all)
+ * These options work like the flags in docs/reference/commands/offsets-migrate.md: to-group,
+ * map-topic, topic-prefix, drop-metadata, report, ignore-timestamps, ignore-header, ignore-headers,
+ * window-ms, unread-max.  The other options are:
+ *
+ *     force          rewind the target group even if it is ahead, and move a group even if the copy
+ *                    is incomplete for it (else KRC_CHANGE_SKIPPED)
+ *     skip-active    skip a group that has members in either cluster (KRC_CHANGE_SKIPPED); this
+ *                    always applies when several groups are migrated
+ *     same-offsets   copy the offsets unchanged, without comparing records; this needs no logs
+ *     count-records  during a long comparison, also call the progress function without a `change`,
+ *                    but with the number of records in `read`
+ *     no-json        leave `json` NULL in the rows, which saves most of their memory
  *
  *   - KRC_E_NOT_FOUND: no row has an offset.
  *   - KRC_E_INVALID: two topics or groups would have the same name in the target, or a group in a
@@ -804,23 +759,16 @@ struct krc_translated {
 
 /* The offsets that a consumer resumes from, in the order of the input. */
 typedef struct krc_translation krc_translation;
-
-/* Returns the number of offsets. */
 KRC_API size_t krc_translation_count(const krc_translation *translation);
-
-/* Returns the i-th offset, or NULL after the last one. */
 KRC_API const struct krc_translated *krc_translation_at(const krc_translation *translation,
                                                         size_t i);
-
-/* Frees the translation, with all its rows and strings. */
 KRC_API void krc_translation_free(krc_translation *translation);
 
 /*
- * Translates the offsets in a file for a copy of its topics.  It finds each offset's record in the
- * target, as a migration does, and writes the input again with the target's offsets and topic names
- * (docs/migrate/translate.md).  The input is anything that krc_admin_read_offsets reads, and is
- * never changed.  `to` is created atomically, and may be NULL unless `from` is a directory.  An
- * offset that is not found does not fail the call, so check krc_translation_is_complete.
+ * Translates the offsets in a file for a copy of its topics.  docs/migrate/translate.md is the
+ * guide.  The input is anything that krc_admin_read_offsets reads, and is never changed.  `to` is
+ * created atomically, and may be NULL unless `from` is a directory.  An offset that is not found
+ * does not fail the call, so check krc_translation_is_complete.
  *
  * These options work as in a migration: map-topic, topic-prefix, same-offsets, count-records,
  * no-json, ignore-timestamps, ignore-header, ignore-headers, window-ms, unread-max.  If topics are
@@ -889,9 +837,9 @@ KRC_API int krc_admin_translate(krc_admin *source, krc_admin *target, krc_transl
 /* Compare topics with their copies, record by record. */
 
 /*
- * The comparison of a partition with its copy; docs/migrate/verdicts.md explains the counts.  An
- * offset is -1 if there is no such record.  Only the option "allow-cleanup" sets the fields after
- * `is_sound`; the other counts include the records that it has excused.
+ * The comparison of a partition with its copy.  docs/reference/migration.md explains the counts,
+ * under the names that they have in JSON.  An offset is -1 if there is no such record.  Only the
+ * option "allow-cleanup" sets the fields after `is_sound`.
  */
 struct krc_comparison {
     const char *topic;    /* the topic's name in the source */
@@ -900,21 +848,17 @@ struct krc_comparison {
     bool is_equal; /* all records are equal, and neither `doubt` nor `error` is set */
     bool is_in_source, is_in_target; /* a missing partition counts as empty */
 
-    /* Each record of the source is counted in exactly one of the next five fields. */
     int64_t equal, changed, missing;
-    int64_t before_start; /* source records before the first record of the copy */
-    int64_t not_copied;   /* source records after the end of the copy, which is behind */
-
-    /* How many of the changed records differ in each field. */
+    int64_t before_start;
+    int64_t not_copied;
     int64_t changed_keys, changed_values, changed_headers, changed_timestamps;
 
-    /* Records that the copy has at a position where the source does not.  The next four fields are
-     * lower bounds for the kinds of extra records. */
+    /* The next four fields are lower bounds for the kinds of extra records. */
     int64_t extra;
-    int64_t duplicates; /* further copies of committed records */
-    int64_t aborted;    /* copies of aborted records, or of those beyond the last stable offset */
-    int64_t reordered;  /* extra records that are missing elsewhere in the copy */
-    int64_t earlier;    /* extra records that precede the source's first remaining record */
+    int64_t duplicates;
+    int64_t aborted;
+    int64_t reordered;
+    int64_t earlier;
 
     /* The source offset of the first difference of each kind.  For an extra record, it is the
      * offset after the source record that the extra record follows. */
@@ -928,10 +872,10 @@ struct krc_comparison {
 
     /* `is_equal`, or the option "allow-cleanup" has excused every difference. */
     bool is_sound;
-    bool is_behind;          /* the copier has not reached the end of the source */
-    int64_t expired;         /* excused: the copy's first records, which the source has deleted */
-    int64_t overdue;         /* excused: the source's first records, which it is due to delete */
-    int64_t compacted;       /* excused: records on either side that compaction may remove */
+    bool is_behind; /* the copier has not reached the end of the source */
+    int64_t expired;
+    int64_t overdue;
+    int64_t compacted;
     int64_t different_keys;  /* keys of a compacted topic that end differently in the copy */
     const char *not_excused; /* why cleanup does not explain a difference; or NULL */
     /* may grow: later versions can add fields here */
@@ -939,14 +883,8 @@ struct krc_comparison {
 
 /* A list of comparisons, sorted by topic and partition. */
 typedef struct krc_comparison_list krc_comparison_list;
-
-/* Returns the number of comparisons. */
 KRC_API size_t krc_comparison_count(const krc_comparison_list *list);
-
-/* Returns the i-th comparison, or NULL after the last one. */
 KRC_API const struct krc_comparison *krc_comparison_at(const krc_comparison_list *list, size_t i);
-
-/* Frees the list, with all its rows and strings. */
 KRC_API void krc_comparison_list_free(krc_comparison_list *list);
 
 /*
@@ -976,21 +914,11 @@ KRC_API int krc_admin_compare(krc_admin *source, krc_admin *target, const krc_op
 /* Back up a cluster, check the backup, and repair it. */
 
 /*
- * Backs up a cluster, as krc backup does.  It saves the topics with their settings and group
- * offsets, and a restore point.  `archive` is a directory or "s3://BUCKET/PREFIX".  A later call
- * with the same archive adds what is new.  Options:
+ * Backs up a cluster, as krc backup does.  `archive` is a directory or "s3://BUCKET/PREFIX".
  *
- *     topic          a topic to save: its name, or ^ and a regular expression; repeatable (default:
- *                    all topics except "__*")
- *     exclude        a topic to leave out, in the same form; repeatable
- *     compress       the compression of a new archive: zstd (default) or none
- *     keep-ms        prune afterwards, as krc_prune does with this option, unless the run has
- *                    failed or has found lost records
- *     full-every-ms  save a compacted partition again in full when its last full copy reaches this
- *                    age or has missed tombstones, so that keep-ms can delete the old copy
- *     jobs           the number of threads that read the cluster (default 1)
- *     follow         keep saving new records until the interrupt function returns true
- *     join           share the work with the other members of "group.id"
+ * These options work like the flags in docs/reference/commands/backup.md: topic, exclude, compress,
+ * jobs, join, and, in milliseconds, keep-ms and full-every-ms.  With the option follow, the call
+ * keeps saving new records until the interrupt function returns true.
  *
  * The progress function gets `read`, and may be called from any thread.  The call returns KRC_OK
  * only if everything is saved and proven to be consistent.  KRC_E_INCOMPLETE means that records
@@ -1029,10 +957,8 @@ struct krc_backup_status {
 };
 
 /*
- * Checks whether a backup is healthy, as krc status does.  A backup is healthy if its last run has
- * not failed and, according to what the runs have recorded, its newest restore point can be
- * restored completely.  The call reads only a few small files; use krc_verify_archive to check the
- * records.  Option:
+ * Checks whether a backup is healthy, as krc status does.  docs/reference/backups.md says what that
+ * means.  Option:
  *
  *     max-age-ms  also require that a run has confirmed the newest restore point within this time
  *
@@ -1048,10 +974,8 @@ KRC_API int krc_check_backup(const krc_config *config, const char *archive,
 KRC_API void krc_backup_status_free(struct krc_backup_status *status);
 
 /*
- * Repairs a backup, as krc repair does.  It checks all files, rebuilds the metadata from what
- * survives, and records what is lost.  If "bootstrap.servers" is set, it reads damaged or missing
- * records from the cluster again.  It deletes nothing, but moves damaged files to _krc/damaged/.
- * Option:
+ * Repairs a backup, as krc repair --execute does.  If "bootstrap.servers" is set, it reads damaged or
+ * missing records from the cluster again.  Option:
  *
  *     dry-run  report the steps without changing anything
  *
@@ -1085,14 +1009,8 @@ struct krc_restored {
 
 /* The plan of a restore, and then its result; sorted by topic and partition. */
 typedef struct krc_restore krc_restore;
-
-/* Returns the number of partitions. */
 KRC_API size_t krc_restore_count(const krc_restore *restore);
-
-/* Returns the i-th partition, or NULL after the last one. */
 KRC_API const struct krc_restored *krc_restore_at(const krc_restore *restore, size_t i);
-
-/* Frees the restore, with all its rows and strings. */
 KRC_API void krc_restore_free(krc_restore *restore);
 
 /*
@@ -1100,55 +1018,27 @@ KRC_API void krc_restore_free(krc_restore *restore);
  * the selected partitions, or all topics except "__*".  The call reads the whole backup, and
  * compares it with the records that the target already has.  Check the plan's findings before you
  * call krc_admin_restore.  The properties "skip.corrupt.batches" and "log.format" apply to the
- * backup.  Options:
+ * backup.
  *
- *     log-dir             the input: an archive of segments, or a broker's log directory;
- *                         repeatable
- *     jsonl               JSON lines as the input instead: a file, a replay's directory, or "-";
- *                         repeatable.  The plan keeps their records, compressed, in a temporary
- *                         file
- *     base64              the JSON lines have all bytes in base64; this is not needed for a
- *                         replay's directory, which records its encoding
- *     start, start-ms     start at this offset, or at the first record of this time
- *     until, until-ms     stop before this offset, or before the first record of this time
- *     until-hwm           stop at the checkpointed high watermark
- *     point               restore records and groups as of a restore point (krc_list_points).  The
- *                         value is "latest", a point's id, "none", or "@" and a time in ms, which
- *                         selects the last point up to this time.  If no start, end or history is
- *                         given, the default is the point of an interrupted restore, or else
- *                         "latest" for an archive that krc_run_backup has created
- *     as-it-was           omit the records below each partition's log start offset at the restore
- *                         point, which is "latest" by default
- *     saved-retention     give topics their saved retention, and accept existing topics that have
- *                         it, provided that it deletes only records that were due for deletion
- *                         within a day of the restore point, and that no saved group has yet to
- *                         read
- *     history             which history of a truncated or recreated log to restore, counted from 1
- *                         (default: the newest)
- *     exclude             a topic to leave out, or "^" and a regular expression; repeatable
- *     no-groups           do not restore group offsets
- *     allow-members       write a topic although members of a service on krc.sql would read it, and
- *                         save its records again; otherwise krc_admin_restore fails with KRC_E_BUSY
- *     drop-metadata       commit the groups' offsets without their metadata
- *     replication-factor  the replication factor of new topics, or -1 for the target's default
- *                         (default: the saved factor)
- *     map-topic           OLD=NEW: a topic's name in the target; repeatable
- *     topic-prefix        a prefix for the names of all other topics in the target
- *     store               a SQLite file that records the progress, so that the next plan has fewer
- *                         records to compare
- *     standby             keep a standby up to date, which needs "store".  For the topics that the
- *                         store has restored, apply added partitions, changed settings that delete
- *                         no more records, new full copies, and rewinds of groups that nobody has
- *                         moved in the target.  A topic that cannot be updated gets the finding
- *                         "not-consistent", and the plan omits it and its groups' offsets
- *     force               accept settings that delete records or replace timestamps, and rewind
- *                         groups that are ahead
- *     transactional-id-prefix  each topic's transactional id is this prefix and the topic's name
- *                         (default "krc-restore-")
- *     no-transactions     write without transactions, as krc does if it is not authorized to use
- *                         the transactional id
- *     stay-connected      keep the plan's connections open for krc_admin_restore.  You must then
- *                         run the restore, or free the plan, before you close the handle
+ * These options work like the flags in docs/reference/commands/restore.md: log-dir, jsonl,
+ * as-it-was, saved-retention, history, exclude, no-groups, drop-metadata, replication-factor,
+ * map-topic, topic-prefix, store, standby, force, transactional-id-prefix, no-transactions.  The
+ * other options are:
+ *
+ *     base64           the JSON lines have all bytes in base64; this is not needed for a replay's
+ *                      directory, which records its encoding
+ *     start, start-ms  start at this offset, or at the first record of this time
+ *     until, until-ms  stop before this offset, or before the first record of this time
+ *     until-hwm        stop at the checkpointed high watermark
+ *     point            restore records and groups as of a restore point (krc_list_points).  The
+ *                      value is "latest", a point's id, "none", or "@" and a time in ms, which
+ *                      selects the last point up to this time.  If no start, end or history is
+ *                      given, the default is the point of an interrupted restore, or else "latest"
+ *                      with as-it-was, or for an archive that krc_run_backup has created
+ *     allow-members    write a topic although members of a service on krc.sql would read it, and
+ *                      save its records again; otherwise krc_admin_restore fails with KRC_E_BUSY
+ *     stay-connected   keep the plan's connections open for krc_admin_restore.  You must then run
+ *                      the restore, or free the plan, before you close the handle
  *
  *   - KRC_E_CORRUPT: the backup is damaged; the message names the file, and the byte or line.
  *   - KRC_E_UNSUPPORTED: the backup does not have the records' original bytes.
@@ -1165,10 +1055,10 @@ KRC_API int krc_admin_plan_restore(krc_admin *target, const krc_options *options
  * call this function again; each record is still committed only once (docs/archive/restore.md).
  * The progress function gets the partitions between transactions.
  *
- * A standby is a cluster that is restored again after each backup.  If the plan finishes a
- * standby's interrupted restore, the call then also restores the newest restore point, whose
- * partitions, changes and id then replace the plan's.  If the plan was made with a filter, pass the
- * filter to this call too; otherwise a finding says that the restore is incomplete.
+ * If the plan finishes a standby's interrupted restore, the call then also restores the newest
+ * restore point, whose partitions, changes and id then replace the plan's.  If the plan was made
+ * with a filter, pass the filter to this call too; otherwise a finding says that the restore is
+ * incomplete.
  *   - KRC_E_STATE: the plan has a finding of the severity KRC_FINDING_FAILED.
  *   - KRC_E_MISMATCH, KRC_E_BUSY: somebody else has written to a partition.
  *   - KRC_E_FENCED: another restore has taken over.
@@ -1246,15 +1136,9 @@ struct krc_archive_file {
 
 /* A list of files, sorted by topic, partition, history and first offset. */
 typedef struct krc_archive_file_list krc_archive_file_list;
-
-/* Returns the number of files. */
 KRC_API size_t krc_archive_file_count(const krc_archive_file_list *files);
-
-/* Returns the i-th file, or NULL after the last one. */
 KRC_API const struct krc_archive_file *krc_archive_file_at(const krc_archive_file_list *files,
                                                            size_t i);
-
-/* Frees the list, with all its rows and strings. */
 KRC_API void krc_archive_file_list_free(krc_archive_file_list *files);
 
 /*
@@ -1290,15 +1174,9 @@ struct krc_restore_point {
 
 /* A list of restore points, oldest first. */
 typedef struct krc_restore_point_list krc_restore_point_list;
-
-/* Returns the number of restore points. */
 KRC_API size_t krc_restore_point_count(const krc_restore_point_list *points);
-
-/* Returns the i-th restore point, or NULL after the last one. */
 KRC_API const struct krc_restore_point *krc_restore_point_at(const krc_restore_point_list *points,
                                                              size_t i);
-
-/* Frees the list, with all its rows and strings. */
 KRC_API void krc_restore_point_list_free(krc_restore_point_list *points);
 
 /* Lists the restore points that cover all selected partitions, as krc points does. */
@@ -1323,15 +1201,9 @@ struct krc_verified {
 
 /* The results of a verification, sorted by topic, partition and history. */
 typedef struct krc_verification krc_verification;
-
-/* Returns the number of verified histories. */
 KRC_API size_t krc_verification_count(const krc_verification *verification);
-
-/* Returns the i-th verified history, or NULL after the last one. */
 KRC_API const struct krc_verified *krc_verification_at(const krc_verification *verification,
                                                        size_t i);
-
-/* Frees the verification, with all its rows and strings. */
 KRC_API void krc_verification_free(krc_verification *verification);
 
 /*
@@ -1374,34 +1246,18 @@ struct krc_pruned {
 
 /* A list of the histories in which files expire, sorted by topic, partition and history. */
 typedef struct krc_pruning krc_pruning;
-
-/* Returns the number of rows. */
 KRC_API size_t krc_pruning_count(const krc_pruning *pruning);
-
-/* Returns the i-th row, or NULL after the last one. */
 KRC_API const struct krc_pruned *krc_pruning_at(const krc_pruning *pruning, size_t i);
-
-/* Frees the list, with all its rows and strings. */
 KRC_API void krc_pruning_free(krc_pruning *pruning);
 
 /*
  * Deletes the finished files whose records are all older than `before_ms`, as krc prune --execute
- * does.  It first records in the archive that the files have expired, and then deletes them.  A
- * replay may be running meanwhile.  After a failure, repeat the call to delete the remaining files.
- * If "bootstrap.servers" is set, krc asks this cluster which topics are compacted, and for the
- * groups' offsets.  The progress function counts files.  Options:
+ * does.  After a failure, repeat the call to delete the remaining files.  If "bootstrap.servers" is
+ * set, krc asks that cluster what the command asks it.  The progress function counts files.
  *
- *     dry-run        report what would expire, without changing anything
- *     missing-only   delete nothing, and record only files that are already gone as expired
- *     force          also expire files of compacted topics, and missing files whose age is unknown
- *     not-compacted  treat topics whose cleanup.policy is unknown as not compacted.  Otherwise they
- *                    are spared, with the finding policy-unknown
- *     ignore-points  also expire files that the newest restore point needs, in an archive that
- *                    krc_run_backup has created
- *     keep-ms        expire by restore points instead of timestamps; pass 0 as `before_ms`.  krc
- *                    keeps the points within this time of the newest proven point, and the last
- *                    proven point before them.  A file expires only if it is below the log start
- *                    offsets of all points that are kept
+ * These options work like the flags in docs/reference/commands/prune.md: dry-run, missing-only,
+ * force, not-compacted, ignore-points.  With the option keep-ms, which is --keep in milliseconds,
+ * pass 0 as `before_ms`.
  *
  *   - KRC_E_INVALID: `before_ms` is in the future.
  *   - KRC_E_BUSY: another prune has changed the archive during this call.
@@ -1485,15 +1341,9 @@ struct krc_transaction_summary {
 
 /* Transactions that have not ended, partition by partition. */
 typedef struct krc_transaction_list krc_transaction_list;
-
-/* Returns the number of transactions. */
 KRC_API size_t krc_transaction_count(const krc_transaction_list *list);
-
-/* Returns the i-th transaction, or NULL after the last one. */
 KRC_API const struct krc_transaction *krc_transaction_at(const krc_transaction_list *list,
                                                          size_t i);
-
-/* Frees the list, with all its rows and strings. */
 KRC_API void krc_transaction_list_free(krc_transaction_list *list);
 
 /*

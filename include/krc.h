@@ -130,8 +130,7 @@ typedef struct krc_error {
 /*
  * Opens a consumer with these properties, as krc_config_set and krc_open would.  `properties`
  * contains a name, its value, the next name and so on, and ends with NULL.  After an error, `*krc`
- * is NULL.  The property "config.file" loads a properties file, such as the one with your
- * credentials.  To set a callback, use a krc_config and krc_open instead.
+ * is NULL.  To set a callback, use a krc_config and krc_open instead.
  */
 KRC_API int krc_open_with(krc **krc, const char *const *properties, krc_error *error) KRC_MUST_USE;
 
@@ -211,11 +210,9 @@ enum {
 /*
  * As `until`, stops at the end offset that is visible when reading starts.
  *
- * A run with this or any other end may have to leave records out, because a topic is missing or
- * denied, a partition has failed, or a transaction is stuck.  It then delivers all other records,
- * raises a note of the kind KRC_KIND_END_INCOMPLETE for each cause, and makes its last automatic commit.
- * After that, krc_read or krc_poll returns KRC_E_INCOMPLETE once, with the same kind.  You can still
- * commit.  If nothing else can be read, krc waits "default.api.timeout.ms" for a missing topic.
+ * If a run with this or any other end has to leave records out, krc_read or krc_poll finally returns
+ * KRC_E_INCOMPLETE once, with the kind KRC_KIND_END_INCOMPLETE.  docs/reference/ends.md lists the
+ * causes, and says how long krc waits for each.
  */
 #define KRC_PRESENT_END KRC_LATEST
 
@@ -277,30 +274,29 @@ enum { KRC_CATCH_UP = -2 };
  *
  * Only finished records are committed.  So if you cannot process a record, do not call krc_read
  * again, not even after krc_stop.  The next run then gets that record again, as it does after a
- * crash.  krc_commit also finishes the record that you hold, but krc_leave does not.  If other
- * threads process your records, use krc_set_flush or krc_poll.  Nothing else can hold a record back,
- * so if krc_read commits by itself without a flush function, it refuses
- * enable.auto.offset.store=false.  A krc_ack below a finished record then fails with KRC_E_STATE, and
- * so do all later reads and commits.  With manual commits, krc_commit fails instead, for as long as
- * such acknowledgements lag behind.
+ * crash.  krc_commit and krc_commit_async also finish the record that you hold, but krc_leave does
+ * not.  If other threads process your records, use krc_set_flush or krc_poll.  Nothing else can
+ * hold a record back, so if krc_read commits by itself without a flush function, it refuses
+ * enable.auto.offset.store=false.  A krc_ack below a finished record then fails with KRC_E_STATE,
+ * and so do all later reads and commits.  With manual commits, krc_commit fails instead, for as
+ * long as such acknowledgements lag behind.
  *
  * krc_read commits every "auto.commit.interval.ms", at a revocation, before it returns KRC_E_LOST,
- * and at the end.  It does so for a member, and for partitions that started at KRC_STORED.  After
- * krc_stop, or at the end of all partitions, it commits, leaves the group, and returns 0.  It
- * neither commits nor leaves if you have set "enable.auto.commit" to false or "commit.manual" to
- * true, or have attached a database.  Then only krc_commit commits.  If only a properties file has
- * enable.auto.commit=false, and the program never commits, krc_read fails with KRC_E_STATE at the
- * end, or after "max.poll.interval.ms".
+ * and at the end.  It does so for a member, and for partitions that started at KRC_STORED.  At the
+ * end, it also leaves the group.  It neither commits nor leaves if you have set
+ * "enable.auto.commit" to false or "commit.manual" to true, or have attached a database.  Then only
+ * krc_commit commits.  If only a properties file has enable.auto.commit=false, and the program
+ * never commits, krc_read or krc_leave fails once with KRC_E_STATE at the end, or after
+ * "max.poll.interval.ms".
  *
- * Between records, it sends heartbeats and takes part in rebalances.  You need "heartbeat.thread"
- * only if a single record may take longer than "session.timeout.ms".
+ * Between records, it sends heartbeats and takes part in rebalances.
  *
  * A revocation, krc_seek and krc_rollback discard the records that krc has buffered for a
  * partition, whereas krc_pause keeps them for krc_resume.  After a seek or a rollback, nothing
  * finishes the last record that you got from that partition.
  *
  * Warnings and losses go to the function of krc_config_set_log, or else to standard error.
- * krc_event_next returns the events of the last call, but you do not have to read them.
+ * krc_event_next returns the events of the last call.
  */
 KRC_API int krc_read(krc *krc, int timeout_ms, struct krc_message *message,
                      krc_error *error) KRC_MUST_USE;
@@ -360,8 +356,8 @@ KRC_API void krc_close(krc *krc);
 
 /*
  * Poll for whole batches instead of calling krc_read, if you use worker threads or an event loop.
- * Polling leaves three jobs to you: read the events after each poll, mark your work as finished,
- * and commit it.  This is the loop of a group member:
+ * Polling leaves three jobs to you: read the events after each poll, finish your work, and commit
+ * it.  This is the loop of a group member:
  *
  *     while (!krc_ended(krc)) {
  *         if (krc_poll(krc, 1000, &batch) < 0)
@@ -377,8 +373,8 @@ KRC_API void krc_close(krc *krc);
  *     if (krc_leave(krc, &error) < 0)
  *         fail(error.message);
  *
- * krc commits only the records that you have marked as finished, which is also called acknowledging
- * them.  Choose the row that describes your program:
+ * krc commits only the records that you have finished, which is also called acknowledging them.
+ * Choose the row that describes your program:
  *
  *     your program                 finishes work with        and commits with
  *     ---------------------------  ------------------------  -----------------------------------
@@ -403,11 +399,8 @@ typedef struct krc_batch krc_batch;
 /*
  * Waits up to `timeout_ms` for the next batch of records; -1 means no timeout.
  *
- * By default, a batch is what a producer sent at once, which is often a single record.  If you
- * commit or do other work per batch, set "batch.merge.records", so that a poll merges the batches
- * that it has already fetched.  A stored batch that exceeds "max.poll.records" is delivered in
- * several parts.  The partitions of a cluster take turns, and those of log directories are read one
- * after the other.
+ * A batch is often a single record, unless you set "batch.merge.records".  The partitions of a
+ * cluster take turns, and those of log directories are read one after the other.
  *
  * It returns:
  *   - 1: `*batch` is the next batch.
@@ -446,8 +439,8 @@ KRC_API bool krc_ended(const krc *krc);
 KRC_API int krc_next(krc_batch *batch, struct krc_record *record) KRC_MUST_USE;
 
 /*
- * Marks a batch as finished, and frees it, so do not also call krc_release.  It accepts NULL, and
- * may be called from any thread and in any order.
+ * Finishes a batch, and frees it, so do not also call krc_release.  It accepts NULL, and may be
+ * called from any thread and in any order.
  *
  * It finishes all records of the batch, including those that krc_next has not returned.  To stop
  * inside a batch, call krc_ack_batch and krc_release instead.
@@ -467,8 +460,7 @@ KRC_API void krc_done(krc_batch *batch);
  */
 KRC_API void krc_retry(krc_batch *batch);
 
-/* Frees a batch and its records, without marking them as finished.  Batches may be released in any
- * order. */
+/* Frees a batch and its records, without finishing them.  Batches may be released in any order. */
 KRC_API void krc_release(krc_batch *batch);
 
 /* Whether the producer or the broker has set the timestamps of a batch. */
@@ -697,10 +689,9 @@ struct krc_event {
  * KRC_EVENT_NOTE and KRC_EVENT_CAUGHT_UP (at least 1,024 in total), and at least four of the other
  * types.  A note says how many events were dropped.
  *
- * A loss that is still unread at the next krc_poll makes that poll fail with KRC_E_LOST.  No commit
- * skips a loss that has not been reported: if there is no function of krc_config_set_log, krc_commit and
- * krc_close print it to standard error.  They and the next poll also print an unread note of
- * KRC_KIND_LIKELY_BUG.
+ * No commit skips a loss that has not been reported: if there is no function of krc_config_set_log,
+ * krc_commit and krc_close print it to standard error.  They and the next poll also print an unread
+ * note of KRC_KIND_LIKELY_BUG.
  */
 KRC_API int krc_event_next(krc *krc, struct krc_event *event) KRC_MUST_USE;
 
@@ -760,9 +751,8 @@ KRC_API int krc_config_load(krc_config *config, const char *path, krc_ignored_fn
                             void *arg, krc_error *error) KRC_MUST_USE;
 
 /*
- * Adds a broker's log directory, one TOPIC-PARTITION directory, one .log file, or an archive of
- * segments or JSON lines.  An archive may be a directory or s3://BUCKET/PREFIX (see
- * krc_use_archives).  Unlike in the property "log.dirs", the path may contain commas.
+ * Adds a path to "log.dirs".  Unlike in that property, the path may contain commas.  A static
+ * program may need krc_use_archives to read an archive.
  */
 KRC_API int krc_config_add_log_dir(krc_config *config, const char *path,
                                    krc_error *error) KRC_MUST_USE;
@@ -798,9 +788,8 @@ KRC_API const char *krc_config_get(const krc_config *config, const char *name);
  * "enable.auto.commit", krc_poll and krc_ack also commit periodically.  To commit a specific
  * offset, use krc_commit_exactly or krc_admin_set_offsets.
  *
- * With an offset store, krc writes the offsets, accounts and resets in one transaction.  With
- * "commit.to.group", it then commits the same offsets to the group in the cluster; a failure of
- * this second step only raises a KRC_EVENT_NOTE.
+ * With an offset store, krc writes the offsets, accounts and resets in one transaction.  If the
+ * copy for "commit.to.group" then fails, that only raises a KRC_EVENT_NOTE.
  *
  * Without an offset store, the group gets the offsets and leader epochs, and no accounts are kept.
  * Only offsets that have changed are committed.  krc renews the other offsets of a group, so that
@@ -839,7 +828,7 @@ KRC_API int krc_commit_async(krc *krc, krc_committed_fn *done, void *arg,
                              krc_error *error) KRC_MUST_USE;
 
 /*
- * Marks all records of a partition below `next_offset` as finished, so that the next commit stores
+ * Finishes all records of a partition below `next_offset`, so that the next commit stores
  * that offset.  It does not free any batch.  Markers and aborted transactions that directly follow
  * the last acknowledged batch are acknowledged with it.
  *
@@ -989,8 +978,7 @@ KRC_API size_t krc_list_assignment(const krc *krc, struct krc_assignment_entry *
  *
  * krc_poll returns 0 as soon as it has raised one of these events, regardless of its timeout.  So
  * you can call krc_seek or krc_pause for an assigned partition before its first batch arrives.
- * With "rebalance.sets", each event stands for a whole set of partitions (krc_list_rebalance).
- * With "commit.manual", a revocation commits nothing.
+ * A pause from an earlier assignment no longer applies.
  *
  * A member must poll or finish records within "max.poll.interval.ms".  An embedded member must hold
  * no batch, or release one within that time.  A member that was too slow for a batch gets smaller
@@ -1121,8 +1109,7 @@ typedef void krc_note_fn(void *arg, const struct krc_event *event);
 /*
  * Sets a function that receives the notes (KRC_EVENT_NOTE) about the cluster, the log directories
  * or whole topics.  It gets them immediately, even while a call is waiting, and krc_event_next no
- * longer returns them.  If something blocks progress, a note reports it after five seconds, and
- * then twice a minute.  krc_replay has a callback of its own.
+ * longer returns them.  krc_replay has a callback of its own.
  */
 KRC_API void krc_config_set_note(krc_config *config, krc_note_fn *note, void *arg);
 
@@ -1135,10 +1122,8 @@ KRC_API void krc_config_set_note(krc_config *config, krc_note_fn *note, void *ar
 typedef void krc_trace_fn(void *arg, const char *line);
 
 /*
- * Sets a function that receives the lines that the property "trace" selects: one per connection,
- * request, response and state change.  A line starts with the time of day in UTC and its category.
- * It is safe to print on a terminal, and never contains a secret, a key, a value or a header.  Its
- * wording may change in any release.
+ * Sets a function that receives the lines that the property "trace" selects
+ * (docs/reference/trace.md).  They are safe to print on a terminal.
  */
 KRC_API void krc_config_set_trace(krc_config *config, krc_trace_fn *trace, void *arg);
 
@@ -1222,13 +1207,11 @@ KRC_API int krc_locate(krc *krc, const char *topic, int32_t partition, int64_t *
                        krc_error *error) KRC_MUST_USE;
 
 /* A partition's position as a value.  Store it in any database, in the same transaction as the
- * records before it.  docs/consume/service.md shows how the members of a group do this. */
+ * records before it.  docs/reference/services.md says how the members of a group do this, and which
+ * three fields of the text a program may read. */
 struct krc_checkpoint {
     int64_t next_offset;
-    /* Printable ASCII with the ids of the cluster and the topic, the leader epochs, and the offset
-     * that they belong to.  Store it unchanged; every later version of krc reads it.  A program may
-     * read only the three fields that docs/reference/services.md describes. */
-    char text[1024];
+    char text[1024]; /* printable ASCII; store it unchanged, and every later krc reads it */
 };
 
 /*
@@ -1291,9 +1274,8 @@ struct sqlite3;
  * and closing the connection's last handle removes any such hook.  If you set your own hook after
  * attaching, krc no longer notices them.
  *
- * With "commit.to.group", the group gets only offsets that the database has committed.  krc sends
- * them in the next krc_poll, krc_commit, krc_leave or krc_close after their transaction, and never
- * waits for a broker inside a transaction.
+ * With "commit.to.group", the group gets only offsets that the database has committed, and krc
+ * never waits for a broker inside a transaction.
  *
  * Keep your results in the main database.  In WAL mode, SQLite commits each attached file
  * separately, so a crash can separate such a file from the offsets.  A commit returns KRC_E_STATE if
@@ -1358,8 +1340,7 @@ KRC_API int krc_rollback(krc *krc, krc_error *error) KRC_MUST_USE;
 KRC_API int krc_load_topics(krc *krc, const char *const *topics, size_t count,
                             krc_error *error) KRC_MUST_USE;
 
-/* Replaces a consumer's "default.api.timeout.ms", and returns the previous value.  This timeout
- * limits a whole call, however many requests the call makes. */
+/* Replaces a consumer's "default.api.timeout.ms", and returns the previous value. */
 KRC_API int krc_swap_timeout(krc *krc, int timeout_ms);
 
 /* A partition of a cluster or a log directory.  `is_internal` and the fields after it are set only
@@ -1527,8 +1508,7 @@ KRC_API size_t krc_stats_read(const krc_stats *stats, struct krc_sample *samples
  *
  * Call krc_poll with a timeout of 0 until it returns 0, and then call this function.  Poll again
  * when the descriptor becomes readable, after `*timeout_ms` (-1 means no timeout), or after any
- * call that changes the consumer.  While you cannot accept a batch, call krc_poll_events instead of
- * krc_poll.
+ * call that changes the consumer.
  *
  * The descriptor stays the same until krc_close.  Do not read or close it.  For log directories and
  * embedded consumers, there is nothing to wait for, so the function returns -1 and a timeout of 0.
@@ -1579,9 +1559,8 @@ KRC_API int krc_open_embedded(krc **krc, const krc_config *config, struct uv_loo
 
 /*
  * A decoder.  It follows "decode.key", "decode.value" and the properties of the schema registry
- * (docs/reference/decoding.md).  It decodes each record with the record's own schema, and caches
- * the schemas in memory.  Only one thread may use it at a time.  Its notes go to the function of
- * krc_config_set_note.
+ * (docs/reference/decoding.md).  Only one thread may use it at a time.  Its notes go to the
+ * function of krc_config_set_note.
  */
 typedef struct krc_decoder krc_decoder;
 
@@ -1629,9 +1608,6 @@ KRC_API int krc_decode_key(krc_decoder *decoder, const struct krc_batch_info *in
  * for byte the same as that of a single call.  With `follow` or `join`, it contains the same
  * records.  However, the clock then decides when commits end compressed frames, and therefore where
  * compressed files reach `rotate_bytes`.
- *
- * krc flushes the output to disk, and then stores its length, the position and the account in one
- * transaction.  The next call truncates the output to that length, and continues at that position.
  */
 
 /* The format of a replay's files. */
@@ -1694,9 +1670,7 @@ typedef struct krc_replay_options {
      * newline. */
     struct krc_bytes delimiter;
     int64_t rotate_bytes; /* start a new file at this size; 0 means never */
-    /* Start a new file when the batches' timestamps enter a later period of this many hours since
-     * 1970 (UTC): 1 is hourly, and 24 is daily.  With 0, "rotate.interval.ms" decides. */
-    int rotate_hours;
+    int rotate_hours;     /* "rotate.interval.ms" in hours; with 0, that property decides */
     /* The number of threads, which is at least 1, and exactly 1 for SQLite.  Threads without a
      * partition decompress and compress for the others.  The output does not depend on it. */
     int jobs;
@@ -1738,10 +1712,7 @@ typedef struct krc_replay_options {
  * or in the SQLite output itself.  If a partition fails, the other partitions continue, and the
  * call returns the first error.
  *
- * The property "partition.by" sorts records into directories by their timestamps, or by the field
- * of their values that "partition.time.field" names.  With "partition.by", and with Parquet, each
- * commit finishes a partition's files.  A partition then commits after `rotate_bytes` of records
- * (128 MiB by default), and with `follow` or `join` within 10 minutes.
+ * docs/reference/archive.md describes the files, and says when they are finished.
  *
  * With `join`, several replays share the topics as members of a group, and each has its own output.
  * The group's committed offset decides which output counts.  krc flushes the output, stores it as

@@ -202,7 +202,7 @@ $(GENERATOR)/commands: $(GENERATOR)/commands.o $(filter-out %/main.o,$(CMD_OBJ))
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(LIBS)
 $(REFERENCE)/commands: $(GENERATOR)/commands
 	@rm -rf $@ && mkdir -p $@ && $< $@ || { rm -r $@; false; }
-$(REFERENCE)/python: docs/generate/package.py $(BUILD)/python/krc/_lists.abi3.so
+$(REFERENCE)/python: docs/generate/package.py $(wildcard include/*.h) $(BUILD)/python/krc/_lists.abi3.so
 	@rm -rf $@ && mkdir -p $@ && PYTHONPATH=$(BUILD)/python python3 -B $< $@ || { rm -r $@; false; }
 
 .PHONY: docs

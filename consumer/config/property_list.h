@@ -45,7 +45,8 @@ enum {
     P_NUMBER(P_ARCHIVES, "archive.history", "number", "0", krc_value_number, archive_history, 0, \
         INT32_MAX, \
         "The history to read from an archive whose topic was recreated or truncated. 0 selects " \
-        "the first history that has not expired, with a warning if there is a later one."), \
+        "the first history that has not expired; if a later one has records, the run is " \
+        "incomplete."), \
     P_NUMBER(P_INTERNAL, "archive.start.ms", "milliseconds", "0", krc_value_number, \
         archive_start_ms, -1, INT64_MAX, \
         "Looks up a bucket's files from this timestamp on immediately; with -1, files are " \
@@ -140,8 +141,8 @@ enum {
         "(--new-schema)."), \
     P_NUMBER(P_INTERNAL, "replay.start.ms", "milliseconds", "-1", krc_value_number, \
         replay_start_ms, -1, INT64_MAX, \
-        "The timestamp from which a replay's start offsets were looked up, so that the replay " \
-        "can warn about deleted records; -1 means none. The command and krc.replay set it."), \
+        "The timestamp from which a replay's start offsets were looked up, so that the replay can " \
+        "report deleted records; -1 means none. The command and krc.replay set it."), \
     P_FLAG(P_DECODING, "columns.portable", "false", portable_columns, \
         "Restricts Parquet and Arrow to the types and encodings that all query engines read, " \
         "and gives columns to JSON that has a schema (--portable)."), \

@@ -34,10 +34,8 @@ static const char *const introduction[] = {
     "\"orders\",\"partition\":0,\"from\":3,\"to\":4,\"file\":\"...\"}\n"
     "```\n\n",
     "## In programs\n\n"
-    "A C program passes a `krc_findings` to `krc_config_set_findings`, and asks "
-    "`krc_findings_verdict` at the end\n"
-    "([krc.h](krc/findings.md)). In Python, consumers, `Admin` and the "
-    "functions for archives take `findings`:\n\n"
+    "C has [a list of findings](krc/findings.md). In Python, consumers, `Admin` and the "
+    "functions for archives take one as `findings`:\n\n"
     "```python\n"
     "findings = krc.Findings()\n"
     "krc.replay({\"log.dirs\": \"/var/lib/kafka\"}, \"orders\", to=\"archive\", "
@@ -45,8 +43,7 @@ static const char *const introduction[] = {
     "for finding in findings:\n"
     "    print(finding.name, finding.message)\n"
     "sys.exit(findings.verdict())\n"
-    "```\n\n"
-    "A list keeps the first 10,000 findings of each kind, and counts all.\n",
+    "```\n",
 };
 
 int main(void)

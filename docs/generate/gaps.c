@@ -22,13 +22,22 @@ static const char *const verdicts[] = {
     [KRC_GAP_UNKNOWN] = "**unknown**: the position stays",
 };
 
+/* Whether all later rows have the same verdict, so that the row "otherwise" covers this one. */
+static bool is_covered(const struct krc_gap_rule *rule)
+{
+    for (const struct krc_gap_rule *r = rule; r < krc_gap_rules + krc_gap_rule_count; r++)
+        if (r->place == rule->place && r->verdict != rule->verdict)
+            return false;
+    return rule->facts != 0;
+}
+
 static void print_rules(enum krc_gap_place place)
 {
     puts("\n| if | then |\n|---|---|");
     for (const struct krc_gap_rule *r = krc_gap_rules; r < krc_gap_rules + krc_gap_rule_count;
          r++) {
         const char *separator = "| ";
-        if (r->place != place)
+        if (r->place != place || is_covered(r))
             continue;
         for (int bit = 0; bit < KRC_GAP_FACT_COUNT; bit++)
             if (r->facts & 1u << bit) {
@@ -59,7 +68,8 @@ static const char introduction[] =
     "\n"
     "## Without DescribeConfigs\n"
     "\n"
-    "If the broker does not report `cleanup.policy`, krc looks for evidence in the log:\n"
+    "If the broker does not report `cleanup.policy`, each reader but a backup looks for evidence\n"
+    "in the log:\n"
     "\n"
     "1. A broker fills a fetch response from one segment. So a gap between two batches of a\n"
     "   response is due to compaction, and so is a gap at the log start offset if the next record\n"
@@ -73,7 +83,7 @@ static const char introduction[] =
     "\n"
     "If the current response shows nothing, krc also fetches the start of the log, once, and the\n"
     "batch before the gap. After a refusal, krc does not request the policy again for three\n"
-    "minutes. A backup uses none of these rules, and counts the gap as lost.\n"
+    "minutes.\n"
     "\n"
     "The first rule has three blind spots, which all look like compaction. A new replica may have\n"
     "copied a log across a lost segment, and DeleteRecords may have moved the log start offset "
@@ -94,8 +104,7 @@ static const char introduction[] =
     "read from the directory. With `log.gaps=compacted`, both agree.\n"
     "\n"
     "Redpanda, which krc recognises by its cluster id, begins each transaction with a batch that\n"
-    "takes an offset and is never sent to clients. So on Redpanda, a gap of N offsets counts as\n"
-    "control if krc has seen at least N transactional producers in the partition.";
+    "takes an offset and is never sent to clients.";
 
 static const char head[] =
     "\n"

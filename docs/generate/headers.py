@@ -2,7 +2,8 @@
 
 DIR/krc.md gets the header's first comment and the list of subjects, and DIR/krc/ a page per
 subject.  A subject begins with a line such as `/* ---- Errors ---- */`.  libclang finds the
-declarations, and each of them must have a comment directly above it.
+declarations, and each of them must have a comment directly above it.  Only the functions of a list
+need none, if they directly follow its typedef.
 """
 
 import re
@@ -83,9 +84,10 @@ class Header:
                              key=lambda it: it.extent.start.offset)
             introduction = self.comments[self.comments.index(title) + 1]
             yield Subject(SUBJECT.sub(r"\1", title.spelling), comment_text(introduction.spelling),
-                          list(self.read_entries(cursors)))
+                          self.read_entries(cursors))
 
-    def read_entries(self, cursors: list[Cursor]) -> Iterator[Entry]:
+    def read_entries(self, cursors: list[Cursor]) -> list[Entry]:
+        entries: list[Entry] = []
         for before, cursor in zip([None, *cursors], cursors, strict=False):
             if is_list(cursor):
                 continue
@@ -93,9 +95,14 @@ class Header:
                 entry = self.listed_enum(before, cursor)
             else:
                 entry = self.entry(cursor)
-            if not entry.text:
+            if entry.text:
+                entries.append(entry)
+            elif before is not None and continues_typedef(entries[-1], before, cursor):
+                entries[-1].signature += f"\n{entry.signature}"
+                entries[-1].names.append(entry.title)
+            else:
                 sys.exit(f"{self.path}:{cursor.location.line}: {entry.title} has no comment")
-            yield entry
+        return entries
 
     def entry(self, cursor: Cursor) -> Entry:
         members = list(members_of(cursor))
@@ -105,7 +112,8 @@ class Header:
             title = KEYWORDS.get(cursor.kind, "") + cursor.spelling
         described: dict[tuple[int, str], list[str]] = {}  # members of one line share its comment
         for member in members:
-            if text := self.comment_of(member):
+            is_in_first_line = member.extent.start.line == cursor.extent.start.line
+            if not is_in_first_line and (text := self.comment_of(member)):
                 described.setdefault((member.extent.start.line, text), []).append(member.spelling)
         rows = [[", ".join(f"`{name}`" for name in group), text]
                 for (_, text), group in described.items()]
@@ -141,6 +149,12 @@ class Header:
 def is_list(cursor: Cursor) -> bool:
     return (cursor.kind == CursorKind.MACRO_DEFINITION
             and [it.spelling for it in cursor.get_tokens()][1:4] == ["(", "X", ")"])
+
+
+def continues_typedef(entry: Entry, before: Cursor, cursor: Cursor) -> bool:
+    return (entry.signature.startswith("typedef ")
+            and before.extent.end.line + 1 == cursor.extent.start.line
+            and cursor.spelling.endswith(("_count", "_at", "_find", "_free")))
 
 
 def is_documented(cursor: Cursor) -> bool:

@@ -23,17 +23,12 @@ TARGETS = {EARLIEST: native.TO_EARLIEST, LATEST: native.TO_LATEST, STORED: nativ
 
 
 class Admin(Handle):
-    """Inspects, resets and migrates consumer groups.  The properties say where they are:
+    """Inspects, resets and migrates consumer groups.
 
-        properties                       groups and their offsets       logs
-        bootstrap.servers                in the cluster                 in the cluster
-        log.dirs                         __consumer_offsets, read-only  in the log directory
-        offset.store.file                in the store                   none
-        that, and one of the other two   in the store                   cluster or log directory
-
-    They override those in the Java properties file `config_file`.  Where a method takes offsets,
-    these are rows of Committed, or {group: {(topic, partition): offset}}.  krc-admin.h lists the
-    errors of each call.
+    The properties say where the groups and the logs are, as for krc_admin_open.  They override
+    those in the Java properties file `config_file`.  Where a method takes offsets, it accepts what
+    the constructor of Offsets does.  krc-admin.h lists the errors of each call.  The results have
+    None where C has -1 or NULL.
 
     Any thread may call any method; calls run one at a time.  A signal handler or `on_progress` may
     only call close().  `on_progress` runs in any thread; an exception in it ends the call, and is
@@ -135,9 +130,8 @@ class Admin(Handle):
         raised; with `skip_unreadable` it is in the result's `groups` instead.  `partial` is as in
         list_groups.
 
-        Brokers leave out topics that you may not describe, and do not say so.  Name the topics, or
-        pairs of topic and partition, that you expect in `partitions`: then such a topic raises
-        RefusedError, and one without an offset NotFoundError.
+        Name the topics, or pairs of topic and partition, that you expect in `partitions`;
+        krc_admin_fetch_offsets says why.
         """
         rows, groups = Object(lib.krc_committed_list_free), Object(lib.krc_group_list_free)
         self._call(lib.krc_admin_fetch_offsets, None if group is None else encoded(group),
@@ -168,8 +162,7 @@ class Admin(Handle):
 
     def set_offsets(self, offsets: AnyOffsets) -> None:
         """Commits these offsets as they are, also if they are out of range; plan_import checks
-        them.  A store takes all in one transaction, a cluster group by group.  BusyError: a
-        group has members."""
+        them.  krc_admin_set_offsets lists the errors."""
         self._call(lib.krc_admin_set_offsets, list_of(offsets), commit_options())
 
     def delete_offsets(self, group: str, partitions: Iterable[tuple[str, int]] |
@@ -187,9 +180,7 @@ class Admin(Handle):
         """The lag of a read_committed consumer at these offsets, or at those of this group.  A row
         whose log cannot be read has an `error`.
 
-        `exact` also counts the records, which reads all unread ones.  `read_max` is for monitors:
-        from the second call on, a lag of more than this many offsets is taken as real, without
-        reading.
+        `exact` and `read_max` are the options of krc_admin_measure_lag.
         """
         options, lags = Options(exact=exact, read_max=read_max), Object(lib.krc_lag_list_free)
         self._call(lib.krc_admin_measure_lag, self._list_of(offsets), options, lags)
@@ -207,11 +198,8 @@ class Admin(Handle):
             to_time_ms   the same, in milliseconds since 1970
             shift_by     how many offsets forward, or back if negative
 
-        `partitions` are topics, or pairs of topic and partition; by default the topics in which
-        the group has an offset.  `rewind_only` leaves alone each partition that would move forward.
-        An offset whose records were deleted is replaced by the log start, and Plan.is_complete is
-        then false.  OutOfRangeError: an offset is beyond the end of its log, or the time is in the
-        future.  StateError: the group only has a copy of the offsets in a store.
+        `partitions` are topics, or pairs of topic and partition.  krc_admin_plan_reset describes
+        the default, `rewind_only`, and what happens to an offset that is out of range.
         """
         target, value = reset_target(to, to_time_ms, shift_by)
         self._call(lib.krc_admin_plan_reset, encoded(group), target, integer(value),
@@ -242,22 +230,8 @@ class Admin(Handle):
         all groups.  Stop their consumers first.  A partition that fails does not fail the call:
         check Plan.is_complete.
 
-            to_group            the group's name in the target; by default the same
-            map_topic           {name here: name in the target}
-            topic_prefix        what the other topics' names begin with there
-            force               rewind the target group where it is ahead
-            skip_active         leave a group alone if it has members in either cluster; with
-                                several groups, krc always does
-            drop_metadata       commit the offsets without their metadata
-            report              a file that gets a JSON line for each partition; a run with an
-                                existing report leaves alone what that one has committed
-            same_offsets        keep the offsets, and compare nothing
-            ignore_timestamps   the copy has other timestamps; this reads both logs whole
-            ignore_header       names of headers that are not compared
-            ignore_headers      compare no headers
-            window_ms           how far timestamps may go back within a log
-            unread_max          how many unread records of a partition to compare
-            on_progress         gets each partition when its search ends
+        The keywords are the options of krc_admin_plan_migration.  `map_topic` maps names in the
+        source to names in the target.  `on_progress` gets each partition when its search ends.
         """
         check_target(target)
         options = Options(
@@ -275,10 +249,9 @@ class Admin(Handle):
 
     def plan_undo(self, report: Path, *, only_group: str | Iterable[str] | None = None,
                   force: bool = False) -> "Plan":
-        """Plans to put back the offsets that this target had before the migrations in a report;
-        where it had none, to delete them.  `only_group` selects groups by their names in the
-        source.  Groups with members stay, and without `force` so do offsets that have changed
-        since: check Plan.is_complete."""
+        """Plans to undo the migrations in a report, as krc_admin_plan_undo does with the same
+        options.  A partition that stays unchanged does not fail the call: check
+        Plan.is_complete."""
         groups = None if only_group is None else names_of(only_group)
         if groups == []:  # to the library, that means all
             raise errors.InvalidError("no group is selected: name some, or pass None for all")
@@ -290,7 +263,7 @@ class Admin(Handle):
 
     def read_offsets(self, path: Path, *, group: str | None = None) -> Offsets:
         """Offsets.from_text for a file, or for the offsets where Spark resumes from a checkpoint
-        directory.  Spark's -2 and -1 become the start and the last stable offset of the log."""
+        directory, as in krc_admin_read_offsets."""
         rows = Object(lib.krc_committed_list_free)
         self._call(lib.krc_admin_read_offsets, path_of(path), Options(group=group), rows)
         return Offsets()._read(rows)
@@ -307,10 +280,9 @@ class Admin(Handle):
                           on_progress: OnProgress | None = None) -> Translation:
         """Writes a file, a checkpoint directory of Spark, or a `text` again, with the offsets and
         topic names of the copies in `target`.  `to_file` must not exist; a directory needs it.
-        With `topics`, the others stay as they are.  With `allow_beyond_end`, an offset beyond the
-        end of the source stands for that end.  The other keywords are those of
-        plan_migration.  An offset that is not found does not fail the call, but leaves no output:
-        check Translation.is_complete."""
+        With `topics`, the others stay as they are.  The other keywords are the options of
+        krc_admin_translate_file.  An offset that is not found does not fail the call, but leaves no
+        output: check Translation.is_complete."""
         check_target(target)
         if (from_file is None) == (text is None) or (text is not None and to_file is not None):
             raise TypeError("pass either from_file, with or without to_file, or text")
@@ -337,11 +309,10 @@ class Admin(Handle):
                 ignore_timestamps: bool = False, ignore_header: str | Iterable[str] = (),
                 ignore_headers: bool = False, allow_cleanup: bool = False,
                 on_progress: OnProgress | None = None) -> list[Comparison]:
-        """Compares the committed records of these topics or pairs of topic and partition, or of
-        all topics but "__*", with their copies in `target`, whatever their offsets are.  The
-        keywords are those of plan_migration.  A partition that cannot be read does not fail the
-        call: check `is_equal` of each row.  `allow_cleanup` excuses the differences that the
-        source's retention or compaction explains; check `is_sound` then."""
+        """Compares the committed records of these topics or pairs of topic and partition, or of all
+        topics but "__*", with their copies in `target`, whatever their offsets are.  The keywords
+        are the options of krc_admin_compare.  A partition that cannot be read does not fail the
+        call: check `is_equal` of each row.  With `allow_cleanup`, check `is_sound` instead."""
         check_target(target)
         options = Options(map_topic=topic_pairs(map_topic), topic_prefix=topic_prefix,
                           ignore_timestamps=ignore_timestamps, ignore_headers=ignore_headers,
@@ -386,33 +357,9 @@ class Admin(Handle):
         """Plans to write the committed records of a backup into this cluster, exactly once.  This
         reads the whole backup.  Check Restore.findings.
 
-            log_dir             archives of segments, or a broker's log directories
-            jsonl               or JSON lines: files, directories of replays, or "-"
-            base64              the lines have all bytes in base64; a replay's directory knows that
-            partitions          topics, or pairs of topic and partition; by default all but "__*"
-            start, start_ms     start at this offset, or at the first record of this time
-            until, until_ms     stop before it
-            until_hwm           stop at the checkpointed high watermark
-            map_topic           {name in the backup: name in the cluster}
-            topic_prefix        what the other topics' names begin with there
-            store               a SQLite file for the progress, so that the next plan compares less
-            standby             let what the store has restored follow the backup's partitions,
-                                settings, full copies and rewound groups; a topic that cannot follow
-                                is left out of the plan, with a finding
-            force               accept settings that delete records or replace timestamps, and
-                                rewind groups that are ahead
-            transactional_id_prefix   what precedes a topic's name in its id
-            no_transactions     write as without the right to use that id
-            history             of a truncated or recreated log: 1 is the first; None: the newest
-            point               a restore point: "latest", its id, or "@" and a time in ms
-            exclude             topics to leave out: names, or regular expressions with a leading ^
-            no_groups           restore no group's offsets
-            allow_members       write a topic although a running service on krc.sql would read it
-            drop_metadata       commit the groups' offsets without their metadata
-            as_it_was           only the records from each partition's log start at the point
-            replication_factor  of new topics; -1: the target's default; None: the saved one
-            saved_retention     give topics their saved retention, even if it deletes records that
-                                were overdue and read at the point
+        `partitions` are topics, or pairs of topic and partition; by default all but "__*".
+        `map_topic` maps names in the backup to names in the cluster.  The other keywords are the
+        options of krc_admin_plan_restore.
         """
         options = Options(
             log_dir=paths_of(log_dir),
@@ -571,8 +518,7 @@ class Restore(Rows[Restored]):
         settings.  After an error or a crash, plan and apply again.  StateError: a finding has the
         severity FAILED.  MismatchError: somebody else has written to a partition.
 
-        A standby that has finished an interrupted point goes on to the newest point, which this
-        object then describes."""
+        krc_admin_restore says how this object changes for a standby."""
         options = Options()
 
         def work() -> None:

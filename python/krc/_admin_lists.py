@@ -100,8 +100,7 @@ def list_of(offsets: AnyOffsets) -> Object:
 class Offsets(Rows[Committed]):
     """Committed offsets, sorted by group, topic and partition, with one row for each.
 
-    The constructor, and every method of Admin that takes offsets, accepts any iterable of
-    Committed, or {group: {(topic, partition): offset}}.
+    The constructor accepts any iterable of Committed, or {group: {(topic, partition): offset}}.
     """
     groups: Mapping[str, Group]  # the descriptions that Admin.fetch_offsets got with them
     left_out: str | None  # the first topic whose offsets are missing because its name is not valid
@@ -139,8 +138,7 @@ class Offsets(Rows[Committed]):
     def from_text(cls, text: str | bytes, *, group: str | None = None) -> "Offsets":
         """Parses any format of to_text, or JSON with an object on each line.
 
-        `group` is the group of rows that name none, and replaces the text's group if it has only
-        one.  Without it such rows are in the group "default", which only a store accepts.
+        `group` is the option of krc_committed_from_text.
         """
         data = text.encode(errors="surrogateescape") if isinstance(text, str) else text
         rows = Object(lib.krc_committed_list_free)

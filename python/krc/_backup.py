@@ -91,12 +91,8 @@ def run_backup(
 ) -> None:
     """Saves topics, groups, settings and a restore point, as `krc backup` does.
 
-    `to` is a directory or "s3://BUCKET/PREFIX".  `topic` and `exclude` are names, or regular
-    expressions that begin with ^; by default it saves all topics but "__*".  With `follow`, it goes
-    on until `stop` returns true.  It returns only if all is saved and proven.  IncompleteError
-    means that records were lost since the last run, or that there is no consistent point; the rest
-    is then saved.  `findings` gets all causes.  With `full_every_ms`, a compacted partition is
-    saved anew when its last full copy is that old, or has missed tombstones.
+    `to` is a directory or "s3://BUCKET/PREFIX".  With `follow`, it continues until `stop` returns
+    true.  krc_run_backup describes the other options, and the causes of IncompleteError.
     """
     config = Config(properties, config_file, stats._pointer if stats else None, findings)
     options = Options(
@@ -149,11 +145,9 @@ def repair(
     config_file: Path | None = None,
     findings: Findings | None = None,
 ) -> int:
-    """Mends a backup, as `krc repair` does; without `execute`, it only plans that.
+    """Repairs a backup, as `krc repair` does; without `execute`, it only plans that.
 
-    With "bootstrap.servers" among the properties, it reads damaged or missing records again.
-    Returns the number of steps, which `findings` gets as "repair-step"; 0 means that the backup is
-    sound.  IncompleteError means that all steps are done, but records or a point are gone.
+    It returns the number of steps.  krc_repair describes the findings and the errors.
     """
     config = Config(properties or {}, config_file, None, findings)
     options = Options(dry_run=not execute).select(partitions)

@@ -60,11 +60,8 @@ class Consumer(Handle):
     later records; with poll_async(), it may be a coroutine function.  Other threads may use the
     consumer meanwhile.  `token` returns a token for OAUTHBEARER, alone or with the time.time() at
     which it expires; it is called in another thread.  With `on_registry_failure`, decoding leaves
-    retries to the program, and passes that function each outage, refusal or wrong setting before
-    it raises it.
-    Without `on_event` and `findings`, a loss raises LostError from the next poll, once.  A run with
-    an end that leaves records out raises IncompleteError after all other records.  Inside `with`,
-    such a run reads on, so that it can commit, and the end of the block raises either error.
+    retries to the program, and passes that function each outage, refusal or wrong setting before it
+    raises it.  docs/consume/python.md says when missing records raise LostError or IncompleteError.
     In live traffic, the event CAUGHT_UP follows almost every batch; `caught_up_events=False` leaves
     those events out, which saves CPU time.
 
@@ -287,8 +284,7 @@ class Consumer(Handle):
 
     @exclusive
     def unsubscribe(self) -> None:
-        """Undoes join(), which may follow again.  The next poll revokes all partitions; later
-        polls commit and leave the group, or leave() does."""
+        """Undoes join(), which may follow again.  It takes effect as krc_unsubscribe describes."""
         self._long_call(lib.krc_unsubscribe)
 
     @exclusive

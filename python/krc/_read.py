@@ -31,13 +31,13 @@ def read(properties: Properties, *topics: str | Iterable[str], config_file: Path
     an offset, or the first record at or after a datetime (a naive one is local time).
 
     The properties "decode.key", "decode.value", "columns.portable" and "record.filter" apply.  A
-    file's "group.id", "isolation.level" and "auto.offset.reset" do not.
+    file's "group.id", "isolation.level" and "auto.offset.reset" do not.  In a cluster, an `until`
+    in the future waits for that time.
+
     Reading fails if offsets are lost or skipped, or if records are left out, as behind a stuck
     transaction; with `allow_loss`, that is only logged, and is in Range.accounts or in `findings`.
     Reading also fails if a record cannot be decoded, or does not fit the columns; with
     `allow_loss`, the table has null there, and the column "value_error" or "key_error" says why.
-    A range of time waits for open transactions for up to "window.wait.ms".  In a cluster, an
-    `until` in the future waits for that time.
     """
     names, first, end = topic_names(topics), bound(start, "start"), bound(until, "until")
     if not names:

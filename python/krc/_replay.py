@@ -36,21 +36,24 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
            on_event: Callable[[Event], object] | None = None,
            on_progress: Callable[[Progress], object] = lambda _: None,
            findings: Findings | None = None) -> list[ReplayResult]:
-    """Writes topics to a folder, "sqlite:FILE" or "s3://BUCKET/PREFIX", as `krc replay` does.
+    """Writes topics to a directory, "sqlite:FILE" or "s3://BUCKET/PREFIX", as `krc replay` does.
 
-    After a crash, call it again: the output has the records of one undisturbed call.  It ends at
-    the present end, or with `follow`, when `stop` returns true.  Callbacks run one at a time in
-    any thread; an exception in one stops the replay, and is raised here.  If a partition fails, the
-    others continue, and the first Error is raised.  If records are left out, or values are null
-    or wrong, it writes the rest, and raises IncompleteError.
-    Without `on_event` and `findings`, it raises LostError at its end
-    for the losses that it has found; the next call continues after them.
-    `start` and `until` are offsets or times, as in read().  Without `start`, a new output starts
-    at the beginning.  MismatchError: the range contradicts the output.  A file's "isolation.level"
-    and "auto.offset.reset" do not apply, and its "group.id" only names the output's offsets.
+    After a crash, call it again.  It ends at the current end, or with `follow`, when `stop` returns
+    true.  Callbacks run one at a time in any thread; an exception in one stops the replay, and is
+    raised here.
+
+    If a partition fails, the others continue, and the first Error is raised.  If records are left
+    out, or values are null or wrong, it writes the rest, and raises IncompleteError.  Without
+    `on_event` and `findings`, it raises LostError at its end for the losses that it has found; the
+    next call continues after them.
+
+    `start` and `until` are offsets or times, as in read().  Without `start`, a new output starts at
+    the beginning.  MismatchError: the range contradicts the output.  A file's "isolation.level" and
+    "auto.offset.reset" do not apply, and its "group.id" only names the output's offsets.
+
     With `new_schema`, it continues although a schema file has changed.  `time_field`, such as
-    "value.at,value.sent_at", chooses the directory of `partition_by` in place of the record's timestamp.
-    krc_replay_options in krc.h has the rest.
+    "value.at,value.sent_at", chooses the directory of `partition_by` in place of the record's
+    timestamp.  krc_replay_options in krc.h has the rest.
     """
     if not topics:
         raise errors.InvalidError("replay() needs at least one topic")

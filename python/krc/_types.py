@@ -57,7 +57,7 @@ class LogOffsets:
 
 
 class EventType(enum.Enum):
-    """KRC_EVENTS in krc.h explains each, and its offsets."""
+    """The type of an event.  enum krc_event_type explains each, and its offsets."""
     CAUGHT_UP = 0
     RESET = 1
     LOST = 2
@@ -73,7 +73,7 @@ class EventType(enum.Enum):
 
 
 class Kind(enum.Enum):
-    """The cause of an error, or the subject of a note.  KRC_KINDS in krc.h explains each."""
+    """The cause of an error, or the subject of a note.  enum krc_kind explains each."""
     OTHER = 0
     UNREACHABLE = 1
     AUTHENTICATION = 2

@@ -1,4 +1,4 @@
-"""One exception for each error code of krc.h.  docs/reference/errors.md has causes and cures."""
+"""One exception for each error code of krc.h.  docs/reference/errors.md has causes and fixes."""
 import logging
 
 from ._types import Kind

@@ -236,7 +236,8 @@ class Consumer(Base):  # type: ignore[misc]
     def store_offsets(
         self, message: confluent_kafka.Message | None = None, offsets: Partitions | None = None
     ) -> None:
-        """It does without the handle, because programs call it for each message."""
+        """Stores offsets for the next commit."""
+        # It does without the handle, because programs call it for each message.
         if self.__client.is_closed:
             self.__client.refuse_closed()
         if (named := named_offsets(message, offsets)) is None:

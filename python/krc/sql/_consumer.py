@@ -46,11 +46,9 @@ Self = TypeVar("Self")  # typing.Self needs Python 3.11
 class Consumer(Generic[Connection]):
     """A consumer whose offsets are in the database that it writes to.
 
-    `connect` returns the object through which the handler writes.  For run(), it returns a new
-    connection of sqlite3, psycopg, psycopg2, PyMySQL or mysqlclient, SQLAlchemy's Session or
-    Connection, or Django's connection.  For run_async(), it returns a connection of asyncpg or
-    psycopg, or an AsyncSession.  A run calls `connect` at its start and after a lost connection,
-    and closes the connection at its end.
+    `connect` returns the connection or Session through which the handler writes;
+    docs/reference/services.md lists the drivers.  A run calls `connect` at its start and after a
+    lost connection, and closes the connection at its end.
 
     If another client has moved the group beyond the database's rows, a member refuses to continue.
     With group_offsets="follow" it continues at the group's offsets, which a rolling deploy needs,
@@ -178,25 +176,18 @@ class Consumer(Generic[Connection]):
         the previous one, except in a backlog and at the end.  Only what the handler writes through
         `db` is saved exactly once.
 
-        Lost records get a row in krc_losses, and the run continues.  A run with an end saves all
-        that it can, and then raises LostError, once, or IncompleteError if it has left records out,
-        or the error of a partition that has failed.
+        Lost records get a row in krc_losses, and the run continues.  A run with an end finally
+        raises an exception if records are missing.
 
         If the handler raises an exception, run() rolls back and raises it; the next run delivers
         the records again.  After a lost connection, a deadlock or a timeout, run() retries for
         `retry_seconds`, and then raises StoreError.  So the handler may see a record several times,
         but only one of its transactions commits.  To delay only one partition, raise TryLater.
 
-        With `on_bad`, a ValueError, KeyError or TypeError, or the database's error for bad data,
-        does not end the run.  krc undoes the handler's writes, and calls it with fewer records
-        until one record fails alone.  If the database has refused that record, it must fail again
-        in a new transaction.  krc then calls on_bad(db, record, error), in the transaction that
-        passes the record.
-
-        Two limits stop a program that rejects sound records.  run() rolls back and raises the last
-        error after `max_bad_in_a_row` bad records without a good one, or when more than
-        `max_bad_share` of the last 500 records were bad, once it has seen 100.  None turns a limit
-        off.
+        With `on_bad`, a bad record does not end the run.  krc calls on_bad(db, record, error)
+        instead, in the transaction that passes the record.  docs/reference/services.md says which
+        errors make a record bad, and when `max_bad_in_a_row` and `max_bad_share` end the run.  None
+        turns a limit off.
         """
         settings = Settings(
             records, retry_seconds, interval_seconds, max_bad_in_a_row, max_bad_share
