@@ -80,6 +80,9 @@ struct krc_sink {
 /* Call these through KRC_OPTIONAL, unless they are marked as required. */
 #define KRC_OPTIONAL(function, ...) ((function) != NULL ? (function)(__VA_ARGS__) : 0)
 
+/* For a SQLite table: how much memory the rows of partitions that wait may take together. */
+enum { KRC_WAITING_ROWS_BYTES = 8 << 20 };
+
 struct krc_sink_ops {
     /* The output is in the store's own SQLite file, and waits in memory for its commit. */
     bool is_in_store;

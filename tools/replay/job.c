@@ -153,6 +153,7 @@ bool krc_job_fills_commit(const struct krc_replay_job *job,
     for (size_t i = 0; i < count; i++)
         uncommitted += writers[i]->sink.uncommitted;
     return count >= job->run->writers_per_commit ||
+           (out->kind.sink->is_in_store && uncommitted >= KRC_WAITING_ROWS_BYTES) ||
            uncommitted >= krc_least(out->commit_interval, out->config->commit_interval_bytes) /
                               out->options.compression_level;
 }

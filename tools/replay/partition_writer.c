@@ -195,13 +195,12 @@ static int failed_before(const struct krc_partition_writer *writer, krc_error *e
  * when another's turn begins.  A failure is that partition's, and is reported at its next turn. */
 static void begin_turn(struct krc_partition_writer *writer)
 {
-    enum { ALL_ROWS_BYTES = 8 << 20 };
     struct krc_replay_run *run = writer->run;
     struct krc_partition_writer *before = run->inserting;
     if (!run->output.kind.sink->is_in_store || before == writer)
         return;
     if (before != NULL && !before->is_done &&
-        before->sink.uncommitted > ALL_ROWS_BYTES / (int64_t)run->writers)
+        before->sink.uncommitted > KRC_WAITING_ROWS_BYTES / (int64_t)run->writers)
         (void)!krc_writer_commit(before, NULL);
     run->inserting = writer;
 }
