@@ -102,10 +102,11 @@ def part_in_c(broker: Broker, postgres: Postgres) -> str:
             "librdkafka, JSON unchecked, 500 records": on_librdkafka(500, "?"),
         }
         lines += compare(broker, sqlite, sqlite.data, programs)
-    return f"""[The guide's program in C](../docs/consume/service-c.md) inserts a backlog of {TOTAL:,}
-JSON records of about 100 bytes, each in a batch of its own, from {PARTITIONS} partitions. All
-programs use prepared statements. Unless a row says otherwise, a transaction has 5,000 records, and
-the program or its database checks the JSON. Each ratio compares the saver that does the same work.
+    return f"""[The guide's program in C](../docs/consume/service-c.md) inserts a backlog of
+{TOTAL:,} JSON records of about 100 bytes, each in a batch of its own, from {PARTITIONS}
+partitions. All programs use prepared statements. Unless a row says otherwise, a transaction has
+5,000 records, and the program or its database checks the JSON. Each ratio compares the saver that
+does the same work.
 The figures are medians of {RUNS} runs, from the first commit to the last, or for {SECONDS} seconds.
 They leave out what librdkafka's own thread has fetched before the first commit.
 
