@@ -1,6 +1,7 @@
 /*
- * Matches with PCRE2's DFA algorithm, which follows all alternatives at once.  The usual algorithm
- * backtracks, so that even ^([a-z]+-?)+[.]eu$ would hit the match limit with an ordinary name.
+ * Matches with PCRE2.  Its usual algorithm backtracks, as Java does, so even ^([a-z]+-?)+[.]eu$ can
+ * hit the match limit with an ordinary name.  Its DFA algorithm then decides, which follows all
+ * alternatives at once, but knows no back references and has little room for lookarounds.
  */
 #include "base/pattern.h"
 
@@ -19,11 +20,11 @@
     X(pcre2_compile_8)              \
     X(pcre2_dfa_match_8)            \
     X(pcre2_get_error_message_8)    \
+    X(pcre2_match_8)                \
     X(pcre2_match_context_create_8) \
     X(pcre2_match_context_free_8)   \
     X(pcre2_match_data_create_8)    \
     X(pcre2_match_data_free_8)      \
-    X(pcre2_pattern_info_8)         \
     X(pcre2_set_heap_limit_8)       \
     X(pcre2_set_match_limit_8)
 
@@ -50,8 +51,9 @@ static struct krc_library library = {
 /* ---- Patterns ------------------------------------------------------------------------------- */
 
 enum {
-    MATCH_LIMIT = 100000, /* how often a match may enter a lookaround or an atomic group */
-    /* The workspace has room for this many ints, and for more with each byte of the pattern. */
+    MATCH_LIMIT = 100000, /* the steps that each algorithm may take */
+    HEAP_LIMIT_KIB = 1024,
+    /* The workspace of the DFA has room for this many ints, and for more with each byte of the pattern. */
     WORKSPACE_BASE = 16384,
     WORKSPACE_PER_BYTE = 12,
 };
@@ -119,12 +121,10 @@ static int compile(krc_pattern *p, const char *text, krc_error *error)
     p->code = pcre.pcre2_compile_8((PCRE2_SPTR8)respelled, PCRE2_ZERO_TERMINATED, 0, &code, &offset,
                                    NULL);
     free(respelled);
-    if (p->code == NULL)
-        return code == PCRE2_ERROR_HEAP_FAILED ? krc_fail_nomem(error, size)
-                                               : fail_invalid(p, reason_of(code).text, error);
-    uint32_t references = 0;
-    pcre.pcre2_pattern_info_8(p->code, PCRE2_INFO_BACKREFMAX, &references);
-    return references > 0 ? fail_invalid(p, "back references are not supported", error) : KRC_OK;
+    if (p->code != NULL)
+        return KRC_OK;
+    return code == PCRE2_ERROR_HEAP_FAILED ? krc_fail_nomem(error, size)
+                                           : fail_invalid(p, reason_of(code).text, error);
 }
 
 static int prepare_matches(krc_pattern *p, krc_error *error)
@@ -134,7 +134,7 @@ static int prepare_matches(krc_pattern *p, krc_error *error)
     if (p->match == NULL || p->limits == NULL)
         return krc_fail(error, KRC_E_NOMEM, "out of memory in PCRE2");
     pcre.pcre2_set_match_limit_8(p->limits, MATCH_LIMIT);
-    pcre.pcre2_set_heap_limit_8(p->limits, 0); /* the stack has room for seven nested lookarounds */
+    pcre.pcre2_set_heap_limit_8(p->limits, HEAP_LIMIT_KIB);
     return KRC_OK;
 }
 
@@ -169,15 +169,18 @@ void krc_pattern_free(krc_pattern *p)
 
 int krc_pattern_match(krc_pattern *p, const char *name, krc_error *error)
 {
-    int rc = pcre.pcre2_dfa_match_8(p->code, (PCRE2_SPTR8)name, PCRE2_ZERO_TERMINATED, 0,
-                                    PCRE2_DFA_SHORTEST, p->match, p->limits, p->workspace,
-                                    p->workspace_count);
+    PCRE2_SPTR8 subject = (PCRE2_SPTR8)name;
+    int rc = pcre.pcre2_match_8(p->code, subject, PCRE2_ZERO_TERMINATED, 0, 0, p->match, p->limits);
+    int failure = rc;
+    if (rc < PCRE2_ERROR_NOMATCH)
+        rc = pcre.pcre2_dfa_match_8(p->code, subject, PCRE2_ZERO_TERMINATED, 0, 0, p->match,
+                                    p->limits, p->workspace, p->workspace_count);
     if (rc >= 0 || rc == PCRE2_ERROR_NOMATCH)
         return rc >= 0;
     return krc_fail(
         error, KRC_E_INVALID,
         "cannot tell whether the regular expression \"%s\" matches %s (%s): simplify it", p->text,
-        name, reason_of(rc).text);
+        name, reason_of(failure).text);
 }
 
 int krc_topic_matches(const char *pattern, const char *topic, krc_error *error)

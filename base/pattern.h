@@ -1,6 +1,6 @@
 /*
  * Regular expressions for topic names, in the syntax of PCRE2, which is nearly that of Java.
- * Back references are not supported.  GNU's {,N} \< \> \` and \' are.
+ * GNU's {,N} \< \> \` and \' are supported, too.
  */
 #ifndef KRC_BASE_PATTERN_H
 #define KRC_BASE_PATTERN_H
@@ -16,8 +16,7 @@ int krc_pattern_new(krc_pattern **pattern, const char *text, krc_error *error) K
 void krc_pattern_free(krc_pattern *pattern);
 
 /* Returns 1 if the pattern matches any part of the name, and 0 if it does not.  KRC_E_INVALID: the
- * match has hit a limit.  It allocates nothing, so the same name always gives the same result.
- * Only one thread at a time may use a pattern. */
+ * match has hit a limit.  Only one thread at a time may use a pattern. */
 int krc_pattern_match(krc_pattern *pattern, const char *name, krc_error *error) KRC_MUST_USE;
 
 #endif

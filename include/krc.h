@@ -160,7 +160,7 @@ KRC_API int krc_join(krc *krc, const char *const *topics, size_t count,
  *
  * A leading ^ makes `topic` a regular expression, which may match several topics.  It matches
  * internal topics only if "exclude.internal.topics" is false.  The syntax is that of PCRE2, which is
- * nearly Java's, without back references.  A match does not have to reach the end of the name.  If a
+ * nearly Java's.  A match does not have to reach the end of the name.  If a
  * match hits a limit, as nested lookaheads can, this call or each later poll returns KRC_E_INVALID.
  *
  * Partitions and topics that are created later are also assigned, each with a KRC_EVENT_ASSIGNED.

@@ -129,6 +129,10 @@ START_TEST(patterns_of_java)
     ck_assert(!matches("^\\Qeu.orders\\E-\\d", "eu-orders-1"));
     ck_assert(matches("^(?<region>eu|us)\\..+?$", "us.orders"));
     ck_assert(matches("^\\A\\p{Lu}[a-z]++\\z", "Orders"));
+    ck_assert(matches("^(logs|(orders)?+-eu)$", "orders-eu"));
+    ck_assert(matches("^(?>orders|order)-eu$", "orders-eu"));
+    ck_assert(!matches("^(?>order|orders)-eu$", "orders-eu"));
+    ck_assert(matches("^(eu|us)-to-\\1$", "eu-to-eu"));
 }
 END_TEST
 
@@ -147,6 +151,8 @@ START_TEST(nested_repetitions)
     ck_assert(!matches("^(a+)+[bc]", longest_name()));
     ck_assert(!matches("^((a*)*|.*)*[bc]", longest_name()));
     ck_assert(matches("^.*a.{200}$", longest_name()));
+    ck_assert(matches("^([a-z0-9]+[._-]?){1,60}$", longest_name()));
+    ck_assert(matches("^(?!.*[\\w.-]+-changelog$).*", longest_name()));
 }
 END_TEST
 
@@ -164,8 +170,8 @@ START_TEST(many_branches)
 {
     ck_assert(matches(alternatives("^((", 2500), "topic2499"));
     ck_assert(!matches(alternatives("^((", 2500), "topic2500"));
-    ck_assert(!matches(alternatives("^(?!(", 150), "topic149"));
-    ck_assert(matches(alternatives("^(?!(", 150), "topic150"));
+    ck_assert(!matches(alternatives("^(?!(", 2500), "topic2499"));
+    ck_assert(matches(alternatives("^(?!(", 2500), "topic2500"));
     ck_assert(matches("^(?=(?=(?=(?=(?=(?=(?=a)))))))", "a"));
 }
 END_TEST
@@ -183,8 +189,7 @@ static void hits_limit(const char *text, const char *why)
 START_TEST(a_limit_is_an_error)
 {
     hits_limit("^.*(?=.*(?=.*(?=[bc])))", "match limit exceeded");
-    hits_limit("^(?=(?=(?=(?=(?=(?=(?=(?=a))))))))", "heap limit exceeded");
-    hits_limit(alternatives("^(?!(", 200), "workspace size exceeded");
+    hits_limit("^(a+)+\\1[bc]", "match limit exceeded");
 }
 END_TEST
 
@@ -192,7 +197,6 @@ START_TEST(invalid_patterns)
 {
     refuse("^(", "invalid regular expression \"^(\": missing closing parenthesis");
     refuse("^[a", "missing terminating ]");
-    refuse("^(a)\\1", "back references are not supported");
     refuse("^a\\", "at end of pattern");
     refuse("^\\y", "unrecognized character");
     refuse("^(((a{1,200}){1,200}){1,200}){1,200}", "too large");
