@@ -108,7 +108,7 @@ same 'all but __*' "$(cd "$LOGS" && ls -d *-[0-9] | grep -v '^__' |
     sed -E 's/-([0-9]+)$/ \1/' | LC_ALL=C sort | tr '\n' ',')" "$(topics)"
 same '^REGEX' '__consumer_offsets 0,__consumer_offsets 1,' "$(topics -t '^__con')"
 same 'a pattern of Java' 'txns 0,txns 1,' "$(topics -t '^(?!_)(?<name>\Qtxns\E)$')"
-run 1 read -d "$LOGS" -t '^(?=(?=(?=(?=(?=(?=(?=(?=t))))))))'
+run 1 read -d "$LOGS" -t '^(.?|){30}\1\d'
 same 'a pattern that hits a limit' 1 "$(grep -c '^krc: cannot tell whether' "$dir/err")"
 same '-p' 'txns 1,' "$(topics -t txns -p 1-1)"
 same '-t TOPIC:LIST' 'trimmed 0,txns 1,' "$(topics -t txns:1 -t trimmed)"

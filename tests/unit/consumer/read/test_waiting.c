@@ -153,12 +153,12 @@ END_TEST
 
 START_TEST(a_pattern_that_hits_a_limit_fails_each_poll)
 {
-    const char *too_deep = "^(?=(?=(?=(?=(?=(?=(?=(?=t))))))))";
+    const char *too_slow = "^(.?|){30}\\1\\d";
     krc_batch *batch;
     use_classic_protocol(_i == 1);
     open_consumer();
-    OK(_i < 2 ? krc_join(handle, &too_deep, 1, &error)
-              : krc_subscribe(handle, too_deep, KRC_EARLIEST, KRC_NO_END, &error));
+    OK(_i < 2 ? krc_join(handle, &too_slow, 1, &error)
+              : krc_subscribe(handle, too_slow, KRC_EARLIEST, KRC_NO_END, &error));
     for (int i = 0; i < 2; i++) {
         ck_assert_int_eq(krc_poll(handle, 3000, &batch), KRC_E_INVALID);
         check_says(krc_last_error(handle)->message, "cannot tell whether the regular expression");
