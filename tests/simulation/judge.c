@@ -319,6 +319,10 @@ static void check_undelivered(const struct account *a)
             continue;
         if (b == NULL || is_unknowable(a->p, offset))
             return;
+        /* A replica has no epochs for batches that were compacted before it copied the log.  So no
+         * client can see a divergence within them, and its account may still be of the other log. */
+        if (b->was_uncopied && offset >= truths[a->p].lowest_fork)
+            return;
         control += b->kind == MARKER;
         aborted += b->kind != MARKER && b->is_aborted;
         compacted += b->was_compacted;
