@@ -61,7 +61,7 @@ same 'two makes at once' '0 ' "$? $(written)"
 
 # A library is installed later.
 mkdir "$dir/packages"
-for name in $(make -s print-REQUIRED); do
+for name in $(make -s print-REQUIRED) libxxhash; do
     printf 'Name: a\nDescription: a\nVersion: 99\n' >"$dir/packages/$name.pc"
 done
 export PKG_CONFIG_LIBDIR="$dir/packages" PKG_CONFIG_PATH=
