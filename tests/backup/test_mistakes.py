@@ -78,10 +78,10 @@ def test_an_exclusion_without_a_match(s):
 
 
 def test_an_exclusion_that_hits_a_limit(s):
-    too_deep = "^a|b" + "(?=" * 8 + ")" * 8
-    assert "cannot tell whether" in s.back_up("--exclude", too_deep, status=1).stderr
+    too_slow = r"^a|^(.?|){30}\1\d"
+    assert "cannot tell whether" in s.back_up("--exclude", too_slow, status=1).stderr
     s.back_up()
-    assert "cannot tell whether" in s.restore("--exclude", too_deep, status=1).stderr
+    assert "cannot tell whether" in s.restore("--exclude", too_slow, status=1).stderr
 
 
 def test_a_restore_into_its_own_compacted_result(s):

@@ -29,7 +29,7 @@ same 'a registry without libcurl' 1 "$(grep -c 'libcurl, which gets' "$dir/err")
 if [ -z "${LINK_PCRE2:-}" ]; then
     without libpcre2-8.so.0
     run 0 read -d "$LOGS" -t txns
-    run 2 read -d "$LOGS" -t ^txns
+    run 1 read -d "$LOGS" -t ^txns
     unset LD_LIBRARY_PATH # grep needs PCRE2, too
     same 'a pattern without PCRE2' 1 "$(grep -c 'cannot load PCRE2.*libpcre2-8-0' "$dir/err")"
     rm "$dir/libpcre2-8.so.0"

@@ -27,6 +27,9 @@ static void refuse(const char *text, const char *why)
     ck_assert_msg(strstr(error.message, why) != NULL, "%s", error.message);
 }
 
+/* ---- Compared with the C library ------------------------------------------------------------ */
+
+#ifdef __GLIBC__ /* other C libraries have another dialect */
 static uint32_t seed;
 
 static uint32_t draw(uint32_t below)
@@ -35,9 +38,6 @@ static uint32_t draw(uint32_t below)
     return (seed >> 8) % below;
 }
 
-/* ---- Compared with the C library ------------------------------------------------------------ */
-
-#ifdef __GLIBC__ /* other C libraries have another dialect */
 static const char *const atoms[] = {
     "a",     "b",    "_",     ".",       "-",           "[ab]",         "[^a]",
     "[a-b]", "[]a]", "[^]a]", "[a-]",    "\\w",         "\\W",          "\\.",
