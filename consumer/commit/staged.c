@@ -158,10 +158,10 @@ int krc_begin_staging(krc *handle, int interval_ms, enum krc_staging_mode mode, 
         return krc_fail(error, KRC_E_STATE,
                         "staged offsets need a cluster and group.id, and cannot be combined with "
                         "an offset store or enable.auto.commit");
-    struct krc_staging *staging = malloc(sizeof *staging);
+    struct krc_staging *staging = calloc(1, sizeof *staging);
     if (staging == NULL)
         return krc_fail_nomem(error, sizeof *staging);
-    *staging = (struct krc_staging){.mode = mode};
+    staging->mode = mode;
     handle->commits.staging = staging;
     handle->config->commit_interval_ms = interval_ms;
     krc_commit_timer_start(handle);

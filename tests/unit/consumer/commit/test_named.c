@@ -14,11 +14,6 @@ static int collections;
 
 FAKE_VALUE(int64_t, krc_loop_now_ms, now_ms)
 
-FAKE(void *, malloc, size_t size)
-{
-    return fails("malloc") ? NULL : __real_malloc(size);
-}
-
 FAKE(void *, calloc, size_t count, size_t size)
 {
     return fails("calloc") ? NULL : __real_calloc(count, size);
@@ -252,7 +247,7 @@ END_TEST
 
 START_TEST(a_lack_of_memory_commits_no_part_of_the_staged_offsets)
 {
-    fail_at("malloc", 0);
+    fail_at("calloc", 0);
     RETURNS(begin_staging(KRC_STAGE_EXACTLY), KRC_E_NOMEM, "");
     RETURNS(begin_staging(KRC_STAGE_EXACTLY), KRC_OK, "");
     RETURNS(begin_staging(KRC_STAGE_EXACTLY), KRC_E_STATE, "");
