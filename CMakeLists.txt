@@ -1,7 +1,7 @@
 # add_subdirectory and FetchContent give two static libraries: krc::krc has everything, and krc::core
 # has only the consumer.  The Makefile builds them, and knows the sources, flags and dependencies; this
 # file only passes on the compiler and its flags.
-cmake_minimum_required(VERSION 3.16)
+cmake_minimum_required(VERSION 4.4)
 if(CMAKE_CURRENT_SOURCE_DIR STREQUAL CMAKE_CURRENT_BINARY_DIR)
   message(FATAL_ERROR "CMake would overwrite krc's Makefile; name a build directory with -B")
 endif()

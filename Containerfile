@@ -3,7 +3,7 @@
 FROM debian:12-slim AS build
 WORKDIR /src
 COPY . .
-RUN scripts/setup build && make && strip build/release/krc build/release/krc-protobuf.so
+RUN scripts/setup build && make C_STD=c11 && strip build/release/krc build/release/krc-protobuf.so
 
 FROM debian:12-slim
 RUN apt-get update -qq && \

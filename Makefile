@@ -25,6 +25,8 @@ CC      ?= cc
 BUILD   := build/$(VARIANT)
 include scripts/options.mk
 include scripts/target.mk
+# Programs embed the library with their own compilers, so its sources are valid with C_STD=c11, too.
+C_STD   ?= c23
 PKG     := $(if $(PKG_CONFIG_PATH),PKG_CONFIG_PATH=$(call quote,$(PKG_CONFIG_PATH)) )pkg-config
 
 # The library, from its lowest layer up.  scripts/layers says what each module may use.
@@ -66,7 +68,7 @@ CHECKED        := $(if $(filter release static,$(VARIANT)),,-DKRC_CHECKED)
 ifeq ($(CFLAGS_$(VARIANT)),)
 $(error VARIANT is one of release, asan, ubsan, tsan, cov: not "$(VARIANT)")
 endif
-ALL_CFLAGS  := -std=c11 -D_GNU_SOURCE -Iinclude -I. -Itools -fPIC -fvisibility=hidden -pthread -MMD -MP \
+ALL_CFLAGS  := -std=$(C_STD) -D_GNU_SOURCE -Iinclude -I. -Itools -fPIC -fvisibility=hidden -pthread -MMD -MP \
                -pipe $(WARN) $(CFLAGS_$(VARIANT)) $(CHECKED) $(DEPS_CFLAGS) $(CPPFLAGS) $(CFLAGS)
 # The same bytes in whatever folder krc is built.
 ANY_FOLDER  := -fdebug-prefix-map="$$PWD"=.
@@ -141,7 +143,7 @@ demo: $(BUILD)/krc ## a replay that is killed and continued, with its account
 
 # make check builds these together, so that no processor waits for one large file.
 .PHONY: check-programs
-check-programs: all $(call in_release,$(PYTHON_NEEDS)) $(COMMAND_BIN) $(BUILD)/lives $(BUILD)/simulate $(UNIT)
+check-programs: all $(TEST_TOOLS)/installed $(call in_release,$(PYTHON_NEEDS)) $(COMMAND_BIN) $(BUILD)/lives $(BUILD)/simulate $(UNIT)
 
 # In "make demo check", the suites' makes must not build the same files as this one.
 check: | $(filter all core demo,$(MAKECMDGOALS))
@@ -150,7 +152,7 @@ check: | $(filter all core demo,$(MAKECMDGOALS))
 .PHONY: shared-programs downloads
 shared-programs: all $(PYTHON_NEEDS) $(S3_CONSUMERS) $(filter $(BUILD)/%,$(S3_NEEDS))
 downloads: brokers $(BROKERS)/streams/classes $(SPARK)/installed $(JUDGES)/ReadParquet.class $(S3_SERVERS) \
-           $(WHEEL_TOOLS)/bin/hatchling
+           $(WHEEL_TOOLS)/bin/hatchling $(TEST_TOOLS)/installed
 	@scripts/format install && scripts/lint install && scripts/lint-new install
 
 OFTEN := all core install demo static wheel check check-all check-fast test command python faults check-brokers check-s3 \
@@ -178,13 +180,13 @@ check-format: ## fail if a C file is not formatted
 # As one file, the library is linted in a tenth of the time.  If that finds something, each file is
 # linted, so that the places are named.
 .PHONY: lint
-lint: compile_commands.json $(BUILD)/crc32c_table.h ## clang-tidy, ruff, mypy and shellcheck
+lint: compile_commands.json $(BUILD)/crc32c_table.h $(TEST_TOOLS)/installed ## clang-tidy, ruff, mypy and shellcheck
 	@mkdir -p $(BUILD)/lint && packaging/amalgamate $(BUILD)/lint/krc.c $(BUILD) $(LIB_SRC)
-	@COMPILER_FLAGS="-std=c11 $(DEPS_CFLAGS) $(CHECKED)" scripts/lint $(BUILD)/lint/krc.c >/dev/null || \
+	@COMPILER_FLAGS="-std=$(C_STD) $(DEPS_CFLAGS) $(CHECKED)" scripts/lint $(BUILD)/lint/krc.c >/dev/null || \
 	    scripts/lint $(LIB_SRC)
 	@scripts/lint $(CMD_SRC)
 	@COMPILER_FLAGS="$(PROTOBUF_FLAGS) $(PROTOBUF_REST)" ALSO='[.]cc$$' scripts/lint $(PROTOBUF_MAIN)
-	@scripts/lint-new -std=c11 -D_GNU_SOURCE -Iinclude -I. -Itools $(DEPS_CFLAGS) $(CHECK_CFLAGS) $(LIBPQ_CFLAGS) -isystem $(PYTHON_INCLUDE)
+	@scripts/lint-new -std=$(C_STD) -D_GNU_SOURCE -Iinclude -I. -Itools $(DEPS_CFLAGS) $(CHECK_CFLAGS) $(LIBPQ_CFLAGS) -isystem $(PYTHON_INCLUDE)
 
 # For editors and clang-tidy.
 compile_commands.json: Makefile $(OPTIONS)/COMPILING $(LIB_SRC) $(CMD_SRC)

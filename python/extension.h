@@ -6,8 +6,11 @@
 #define KRC_PYTHON_EXTENSION_H
 
 #define PY_SSIZE_T_CLEAN
-#define Py_LIMITED_API 0x030A0000
+#define Py_LIMITED_API 0x030E0000
 #include <Python.h>
+
+#include <stdio.h>
+#include <string.h>
 #include <krc-bindings.h>
 #include <structmember.h>
 

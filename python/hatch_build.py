@@ -85,7 +85,7 @@ class MakeHook(BuildHookInterface):
                 f"krc-{self.metadata.version}.data/data/libexec/krc/{module.name}")
         platform = next(tag.platform for tag in sys_tags()
                         if tag.platform.startswith(("linux", "macosx")))
-        build_data.update(pure_python=False, tag=f"cp310-abi3-{platform}")
+        build_data.update(pure_python=False, tag=f"cp314-abi3-{platform}")
 
     def finalize(self, version: str, build_data: dict[str, Any], artifact_path: str) -> None:
         self.work.cleanup()

@@ -8,7 +8,7 @@ EXTENSION := $(BUILD)/extension/_lists.abi3.so
 $(EXTENSION): CHECKS = $(if $(filter asan,$(VARIANT)),$(CFLAGS_asan),$(HARDEN))
 $(EXTENSION): $(wildcard python/*.[ch]) $(BUILD)/$(SHARED)
 	@mkdir -p $(@D)
-	$(Q)$(CC) -std=c11 -O2 -fPIC $(LINK_EXTENSION) $(CHECKS) $(CPPFLAGS) $(WARN) -Wno-missing-prototypes \
+	$(Q)$(CC) -std=$(C_STD) -O2 -fPIC $(LINK_EXTENSION) $(CHECKS) $(CPPFLAGS) $(WARN) -Wno-missing-prototypes \
 	    -fvisibility=hidden -Iinclude -I. -Itools -isystem "$(PYTHON_INCLUDE)" $(filter %.c,$^) -o $@
 
 # The package loads the library by its path, so that has the same name on all systems.
@@ -30,12 +30,12 @@ PYTHON_NEEDS := $(PACKAGE)/_lists.abi3.so $(EXAMPLES) $(JOBS) $(BUILD)/tests/bac
 PYTHON_TESTS := $(filter-out %/test_cluster.py,$(sort $(wildcard tests/unit/python/test_*.py)))
 
 .PHONY: python
-python: $(PYTHON_NEEDS) ## the tests of the package for Python, and its types
+python: $(PYTHON_NEEDS) $(TEST_TOOLS)/installed ## the tests of the package for Python, and its types
 	@KRC=$(BUILD)/krc PYTHONPATH=$(abspath $(BUILD)/python) \
 	    scripts/tally -j python \
-	    $(if $(call in_part,mypy),"mypy --strict --cache-dir $(BUILD)/mypy python/krc $(wildcard examples/*.py)") \
-	    $(if $(call in_part,mypy),"python3 -B tests/tooling/typed_manual.py $(BUILD)/typed-manual") \
-	    $(patsubst %,"pytest-3 %",$(call in_part,$(PYTHON_TESTS))) \
+	    $(if $(call in_part,mypy),"$(TEST_TOOLS)/bin/mypy --strict --cache-dir $(BUILD)/mypy python/krc $(wildcard examples/*.py)") \
+	    $(if $(call in_part,mypy),"$(TEST_TOOLS)/bin/python -B tests/tooling/typed_manual.py $(BUILD)/typed-manual") \
+	    $(patsubst %,"$(PYTEST) %",$(call in_part,$(PYTHON_TESTS))) \
 	    $(if $(call in_part,tests/tooling/pip/quick.sh),"KRC_PACKAGE=$(PACKAGE) sh tests/tooling/pip/quick.sh")
 
 WHEELS      := build/wheel

@@ -2,7 +2,7 @@
 # written only when that value changes: a file that depends on it is then built again.
 
 OPTIONS      := $(BUILD)/options
-USER_OPTIONS := CC AR CPPFLAGS CFLAGS LDFLAGS PKG_CONFIG_PATH LINK_OPENSSL LINK_PCRE2 WITHOUT_ISAL \
+USER_OPTIONS := CC C_STD AR CPPFLAGS CFLAGS LDFLAGS PKG_CONFIG_PATH LINK_OPENSSL LINK_PCRE2 WITHOUT_ISAL \
                 WITHOUT_CURL WITHOUT_KERBEROS WITHOUT_PROTOBUF
 
 quote  = '$(subst ','\'',$1)'

@@ -100,6 +100,7 @@ MORE_TESTS   := $(foreach m,$(foreach t,$(TESTED),$(call modules_in,$t)),$(if $(
 
 .PHONY: test
 test: $(if $(filter %.sh,$(MODULE_TESTS)),$(COMMAND_BIN))
+test: $(if $(filter %.py %/metrics.sh,$(MODULE_TESTS)),$(TEST_TOOLS)/installed)
 test: $(if $(filter tests/backup/%,$(MODULE_TESTS)),$(BUILD)/krc $(BUILD)/tests/backup/cluster)
 test: $(filter-out %.sh %.py,$(MODULE_TESTS)) ## the quick tests of one directory of sources: MODULE=kafka/cluster
 	$(if $(TESTED),,$(error test: $(if $(MODULE),there is no module $(MODULE); )set MODULE to one of: $(ALL_MODULES)))
@@ -108,7 +109,7 @@ test: $(filter-out %.sh %.py,$(MODULE_TESTS)) ## the quick tests of one director
 	$(if $(filter $(PYTHON_FILES),$(MODULE_TESTS)),+@$(MAKE) -s $(BUILD)/krc $(PYTHON_NEEDS))
 	$(if $(MODULE_TESTS),@$(COMMAND_ENV) PYTHONPATH=$(abspath $(BUILD)/python) scripts/tally -j $(MODULE) \
 	    $(filter $(UNIT_BIN),$(MODULE_TESTS)) $(patsubst %,"sh %",$(filter %.sh,$(MODULE_TESTS))) \
-	    $(patsubst %,"pytest-3 %",$(filter %.py,$(MODULE_TESTS))))
+	    $(patsubst %,"$(PYTEST) %",$(filter %.py,$(MODULE_TESTS))))
 	$(if $(OWN_SUITES),+@$(MAKE) --no-print-directory $(OWN_SUITES) PART=$(TESTED_PART))
 
 # For tests/tooling/modules.sh.

@@ -3,6 +3,13 @@
 CHECK_CFLAGS := $(shell $(PKG) --cflags check 2>/dev/null)
 CHECK_LIBS   := $(shell $(PKG) --libs check openssl 2>/dev/null) -lsnappy
 
+# pytest, mypy, and what the tests of the package import.
+TEST_TOOLS := build/test-tools
+PYTEST     := $(TEST_TOOLS)/bin/pytest
+$(TEST_TOOLS)/installed: tests/requirements.txt
+	@python3 -m venv $(@D) && $(@D)/bin/$(PIP_INSTALL) --only-binary :all: -r $<
+	@touch $@
+
 # Up to gcc 13, LeakSanitizer guesses the bounds of a loaded library's thread-local memory, and crashes at
 # some addresses.  Without the guess, it still finds that memory, because the loader has allocated it.
 export LSAN_OPTIONS ?= intercept_tls_get_addr=0
@@ -92,7 +99,7 @@ THREADED := $(filter $(THREADED_NAMES),$(UNIT_BIN))
 check-threads: ## the tests with several threads, under ThreadSanitizer
 	+@$(MAKE) --no-print-directory threaded threaded-s3 VARIANT=tsan
 threaded-programs: $(THREADED) $(BUILD)/krc $(BUILD)/bench/generate $(BUILD)/tests/fault/shim.so
-threaded: threaded-programs
+threaded: threaded-programs $(TEST_TOOLS)/installed
 	$(foreach name,$(THREADED_NAMES),$(if $(filter $(name),$(UNIT_BIN)),,$(error no test matches $(name))))
 	@$(FAULT_RUN) $(IN_MEMORY) TSAN_OPTIONS=die_after_fork=0:suppressions=$(CURDIR)/tests/support/tsan.supp \
 	    scripts/tally -j threads "RECORDS=24000 sh tests/fault/sharing.sh" "sh tests/cli/replay.sh" \
@@ -108,7 +115,7 @@ ASSIGN      := $(BUILD)/bench/assign
 COMPARISONS := $(BUILD)/tests/cli/comparisons.so
 $(COMPARISONS): tests/cli/comparisons.c
 	@mkdir -p $(@D)
-	$(Q)$(CC) -std=c11 -fPIC -O2 $(WARN) -shared $< -o $@
+	$(Q)$(CC) -std=$(C_STD) -fPIC -O2 $(WARN) -shared $< -o $@
 
 COMMAND_BIN := $(BUILD)/krc $(HOSTILE) $(ASSIGN) $(COMPARISONS) $(BUILD)/tests/fault/cluster
 COMMAND_ENV := KRC=$(BUILD)/krc HOSTILE=$(HOSTILE) ASSIGN=$(ASSIGN) COMPARISONS=$(COMPARISONS) \
@@ -117,7 +124,7 @@ COMMAND_ENV := KRC=$(BUILD)/krc HOSTILE=$(HOSTILE) ASSIGN=$(ASSIGN) COMPARISONS=
 include tests/modules.mk
 
 .PHONY: command
-command: $(COMMAND_BIN) ## the tests of the command: tests/cli/*.sh
+command: $(COMMAND_BIN) $(TEST_TOOLS)/installed ## the tests of the command: tests/cli/*.sh
 	@$(COMMAND_ENV) scripts/tally -j command \
 	    $(patsubst %,"sh %",$(call in_part,$(filter-out tests/cli/stop.sh,$(sort $(wildcard tests/cli/*.sh))))) \
 	    $(if $(call in_part,tests/cli/stop.sh),-- "sh tests/cli/stop.sh")
@@ -235,7 +242,7 @@ check-site: site ## try searches, and look for clipped tables and programs, in C
 HEADER_FLAGS := -Wall -Wextra -Wpedantic -Werror -Iinclude -fsyntax-only
 
 .PHONY: header
-header: ## compile each public header as C11 and C++17
+header: ## compile each public header as C11 and C++17, which are the oldest standards for programs
 	@scripts/tally header $(foreach h,$(notdir $(wildcard include/*.h)), \
 	    $(foreach cc,gcc clang,"$(cc) -std=c11 $(HEADER_FLAGS) -x c include/$(h)") \
 	    $(foreach cxx,g++ clang++,"$(cxx) -std=c++17 $(HEADER_FLAGS) -x c++ include/$(h)"))
@@ -324,7 +331,7 @@ $(ARCHIVE): $(BROKERS)/$(NEWEST)/libs | $(BROKERS)/$(NEWEST)/classes
 	@LAG_MS= BROKERS=$(BROKERS) python3 -B tests/kafka/archive.py $@.$$$$ && mv -f $@.$$$$ $@
 
 $(BROKERS)/kfake: $(wildcard tests/kafka/kfake/*) | java
-	@command -v go >/dev/null || { echo "kfake needs Go 1.26 or later" >&2; exit 1; }
+	@command -v go >/dev/null || { echo "kfake needs Go 1.27 or later" >&2; exit 1; }
 	@cd tests/kafka/kfake && go build -o $(abspath $@)
 
 .PHONY: brokers check-brokers
@@ -450,14 +457,14 @@ IN_MEMORY := $(if $(wildcard /dev/shm/.),TMPDIR=/dev/shm)
 
 $(BUILD)/tests/fault/shim.so: $(wildcard tests/fault/shim/*)
 	@mkdir -p $(@D)
-	$(Q)$(CC) -std=c11 -D_GNU_SOURCE -fPIC -O2 $(WARN) -U_FORTIFY_SOURCE -ftls-model=initial-exec \
+	$(Q)$(CC) -std=$(C_STD) -D_GNU_SOURCE -fPIC -O2 $(WARN) -U_FORTIFY_SOURCE -ftls-model=initial-exec \
 	    -shared $(filter %.c,$^) -o $@ -pthread $(shell $(PKG) --cflags --libs sqlite3)
 $(BUILD)/tests/fault/cluster: $(BUILD)/tests/fault/cluster.o $(SUPPORT_OBJ) $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) -Wl,--wrap=_mark_point,--wrap=_ck_assert_failed $^ -o $@ \
 	    $(CHECK_LIBS) $(LIBS)
 $(BUILD)/tests/fault/powercut: tests/fault/powercut.c
 	@mkdir -p $(@D)
-	$(Q)$(CC) -std=c11 -D_GNU_SOURCE -O2 $(WARN) $< -o $@
+	$(Q)$(CC) -std=$(C_STD) -D_GNU_SOURCE -O2 $(WARN) $< -o $@
 
 .PHONY: faults
 faults: $(FAULT_DEPS) ## a sample of failing calls, signals and power cuts

@@ -3,18 +3,19 @@ on: [push, pull_request]
 
 jobs:
   check:
-    strategy:
-      matrix:
-        debian: [bookworm, trixie]
     runs-on: ubuntu-latest
-    container: debian:${{ matrix.debian }}
+    container: gcc:16
     steps:
-      - run: apt-get update && apt-get install -y git make
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # the last release's manual comes from the history
       - run: git config --global --add safe.directory '*'
-      - uses: mamba-org/setup-micromamba@v2 # for MinIO
+      - uses: actions/setup-python@v6 # it reads .python-version
+      - uses: actions/setup-java@v5
+        with: {distribution: temurin, java-version: 25}
+      - uses: mamba-org/setup-micromamba@v2 # also for MinIO
+        with: {environment-name: tools, create-args: cmake=4.4 maven=3.10}
+      - run: for tool in cmake mvn; do ln -s "$MAMBA_ROOT_PREFIX/envs/tools/bin/$tool" /usr/local/bin; done
       - run: .ci/run
 
   macos-link:
@@ -23,12 +24,14 @@ jobs:
     steps:
       - run: apt-get update && apt-get install -y git make
       - uses: actions/checkout@v4
+      - uses: actions/setup-python@v6
       - run: make check-arch MACHINES=macos
 
   macos:
     runs-on: macos-latest
     steps:
       - uses: actions/checkout@v4
+      - uses: actions/setup-python@v6
       - run: brew install make pkgconf libuv sqlite zstd lz4 zlib openssl pcre2 isa-l xxhash
       - run: gmake all demo build/release/python/krc/_lists.abi3.so
       - run: PYTHONPATH=build/release/python python3 -m krc --version

@@ -15,6 +15,7 @@ jobs:
       url: ${{ steps.deploy.outputs.page_url }}
     steps:
       - uses: actions/checkout@v4
+      - uses: actions/setup-python@v6
       - run: make site
       - uses: actions/upload-pages-artifact@v3
         with:

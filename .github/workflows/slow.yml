@@ -23,15 +23,19 @@ jobs:
         part: ${{ fromJSON(needs.parts.outputs.list) }}
     runs-on: ubuntu-latest
     container:
-      image: debian:bookworm
+      image: gcc:16
       options: --privileged --shm-size 8g # some parts make roots and network namespaces
     steps:
-      - run: apt-get update && apt-get install -y ca-certificates git make
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # the last release's manual comes from the history
       - run: git config --global --add safe.directory '*'
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: actions/setup-python@v6 # it reads .python-version
+      - uses: actions/setup-java@v5
+        with: {distribution: temurin, java-version: 25}
+      - uses: mamba-org/setup-micromamba@v2 # also for MinIO
+        with: {environment-name: tools, create-args: cmake=4.4 maven=3.10}
+      - run: for tool in cmake mvn; do ln -s "$MAMBA_ROOT_PREFIX/envs/tools/bin/$tool" /usr/local/bin; done
       - uses: actions/setup-go@v5
         if: matrix.part == 'check-versions'
         with:

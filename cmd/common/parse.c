@@ -219,7 +219,7 @@ static int refuse_from(const struct cmd_command *self, const char *value)
 static int refuse_operand(const struct parser *parser, const struct cmd_command *self,
                           const char *word)
 {
-    if (strstr(word, u8"\u2013") == word || strstr(word, u8"\u2014") == word)
+    if (strstr(word, "\u2013") == word || strstr(word, "\u2014") == word)
         return cmd_usage("%s: \"%s\" begins with a typographic dash: type - or --", self->name,
                          word);
     if (is_flag(parser, "--count") && *word != '\0' && word[strspn(word, "0123456789")] == '\0')

@@ -1,7 +1,7 @@
 """Admin, and its plans."""
 import datetime
 from collections.abc import Callable, Iterable, Mapping
-from typing import Any
+from typing import Any, Self
 
 from . import _admin_native as native
 from . import errors
@@ -13,7 +13,7 @@ from ._admin_native import lib
 from ._admin_types import AdminProgress, Change, Committed, Comparison, Group, Lag, Restored
 from ._calls import Config, Path, Properties, call, integer, partition_of, shown, whole
 from ._findings import Finding, Findings, finding_of
-from ._handle import Handle, Self, exclusive
+from ._handle import Handle, exclusive
 from ._types import EARLIEST, LATEST, STORED
 
 OnProgress = Callable[[AdminProgress], object]
@@ -46,7 +46,7 @@ class Admin(Handle):
         InterruptError."""
         super().close()
 
-    def __enter__(self: Self) -> Self:  # noqa: PYI019 (typing.Self needs Python 3.11)
+    def __enter__(self) -> Self:
         return self
 
     @exclusive

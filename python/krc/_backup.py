@@ -3,7 +3,7 @@
 import ctypes
 import threading
 from collections.abc import Callable, Iterable
-from typing import Any, Literal
+from typing import Any, Literal, Self
 
 from . import _admin_native as native
 from . import _native
@@ -38,7 +38,7 @@ class Watch:
                 self.config.interrupt()
                 return
 
-    def __enter__(self) -> "Watch":  # noqa: PYI034 (typing.Self needs Python 3.11)
+    def __enter__(self) -> Self:
         self.thread.start()
         return self
 

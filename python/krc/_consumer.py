@@ -16,7 +16,7 @@ import threading
 from collections.abc import AsyncIterator, Callable, Coroutine, Iterable, Iterator, Mapping
 from dataclasses import replace
 from types import BuiltinFunctionType
-from typing import TYPE_CHECKING, cast
+from typing import TYPE_CHECKING, Self, cast
 
 from . import _native, errors
 from ._arrow import Builder
@@ -26,7 +26,7 @@ from ._calls import (Config, Path, Properties, TokenSource, call, integer, log,
                      logged_event, start_or_end, text, texts, topic_names, values_of)
 from ._checkpoints import Checkpoint, native_checkpoint, take_checkpoint
 from ._findings import Findings
-from ._handle import Handle, Self, closed_at_exit, exclusive
+from ._handle import Handle, closed_at_exit, exclusive
 from ._lists import Record, monotonic
 from ._native import lib
 from ._lookups import load_and_call
@@ -120,7 +120,7 @@ class Consumer(Handle):
             finally:
                 self._lock.release()
 
-    def __enter__(self: Self) -> Self:  # noqa: PYI019 (typing.Self needs Python 3.11)
+    def __enter__(self) -> Self:
         cast(Consumer, self).__missing.is_in_block = True
         return self
 
@@ -129,7 +129,7 @@ class Consumer(Handle):
         self.close()
         self.__missing.end_block(exception)
 
-    async def __aenter__(self: Self) -> Self:  # noqa: PYI019
+    async def __aenter__(self) -> Self:
         cast(Consumer, self).__missing.is_in_block = True
         return self
 
@@ -354,7 +354,7 @@ class Consumer(Handle):
         reader = self.__reader
         reader._backlog.run()
         has_more = reader._has_events or (reader._fetched() and not reader._returned_by)
-        has_more = has_more or self.__missing.due
+        has_more = has_more or bool(self.__missing.due)
         return not self._handle or reader._is_stopped or (not has_more and lib.krc_ended(self._handle))
 
     @exclusive

@@ -13,7 +13,6 @@ from . import errors
 from ._calls import Config
 
 Method = TypeVar("Method", bound=Callable[..., Any])
-Self = TypeVar("Self")  # typing.Self needs Python 3.11
 
 
 def close_handle(close: Callable[..., None], handle: ctypes.c_void_p, config: Config,

@@ -55,8 +55,8 @@ def raise_combined(found: collections.deque[errors.Error], raised: BaseException
     found.clear()
     if not is_failure(raised):
         raise error
-    if add_note := getattr(raised, "add_note", None):  # since Python 3.11
-        add_note(f"krc: {error}")
+    if raised is not None:
+        raised.add_note(f"krc: {error}")
 
 
 class Missing:

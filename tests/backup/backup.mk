@@ -8,8 +8,8 @@ $(BACKUP_CLUSTER): $(BACKUP_CLUSTER).o $(SUPPORT_OBJ) $(BUILD)/libkrc.a
 check-formats: $(BACKUP_CLUSTER)
 
 .PHONY: backups
-backups: $(BUILD)/krc $(BACKUP_CLUSTER)
+backups: $(BUILD)/krc $(BACKUP_CLUSTER) $(TEST_TOOLS)/installed
 	@KRC=$(BUILD)/krc $(IN_MEMORY) scripts/tally -j backups \
-	    $(patsubst %,"pytest-3 %",$(call in_part,$(wildcard tests/backup/test_*.py)))
+	    $(patsubst %,"$(PYTEST) %",$(call in_part,$(wildcard tests/backup/test_*.py)))
 
 -include $(BACKUP_CLUSTER).d

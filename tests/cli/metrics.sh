@@ -75,8 +75,7 @@ for address in 9464 :9464 '[]:1' host: host:65536; do
     expect 2 '' "krc: --metrics-listen \"$address\": use HOST:PORT, such as 127.0.0.1:9464$more" \
         read -d "$LOGS" --metrics-listen "$address"
 done
-# This is the Python for which python3-prometheus-client is installed.
-KRC=$KRC LOGS=$LOGS /usr/bin/python3 -B tests/cli/metrics/scrape.py 2>"$dir/err"
+KRC=$KRC LOGS=$LOGS build/test-tools/bin/python -B tests/cli/metrics/scrape.py 2>"$dir/err"
 scraped=$?
 same "tests/cli/metrics/scrape.py: $(cat "$dir/err")" 0 $scraped
 

@@ -30,6 +30,8 @@ check-formats: all $(BUILD)/python/krc/_lists.abi3.so judges $(JUDGES)/ReadParqu
 	@$(PYTEST_FORMATS) tests/formats $(ONLY)
 	@PATH="$(abspath $(JUDGES))/bin:$$PATH" python3 -B tests/tooling/docs.py $(BUILD)/krc docs/archive/query.md
 
+# Spark 3.5 needs Java 17, which Debian 12 has.
+check-engines: export JAVA_HOME := /usr/lib/jvm/default-java
 check-engines: all $(BUILD)/python/krc/_lists.abi3.so judges $(ENGINES)/installed ## the same for Spark 3.5, Iceberg, Delta, DataFusion and fastparquet
 	@ENGINES='spark3 iceberg delta datafusion fastparquet' $(PYTEST_FORMATS) tests/formats/test_engines.py $(ONLY)
 	@PATH="$(abspath $(ENGINES))/bin:$$PATH" python3 -B tests/tooling/docs.py $(BUILD)/krc docs/archive/lakehouse.md

@@ -54,7 +54,7 @@ corpora: $(FUZZ_BIN) ## run each fuzz target with its corpus
 	    $(foreach name,$(FUZZ_NAMES),"$(BUILD)/tests/fuzz/$(name) tests/fuzz/corpus/$(name)")
 
 fuzzers:
-	+@$(MAKE) -s VARIANT=fuzz BUILD=$(FUZZ_BUILD) CC=clang CFLAGS="$(FUZZ_FLAGS)" \
+	+@$(MAKE) -s VARIANT=fuzz BUILD=$(FUZZ_BUILD) CC=clang C_STD=c11 CFLAGS="$(FUZZ_FLAGS)" \
 	    CXX=clang++ CXXFLAGS="$(FUZZ_FLAGS) -fno-sanitize=vptr,function" \
 	    LDFLAGS="$(FUZZ_FLAGS)" $(FUZZ_TARGETS:%=$(FUZZ_BUILD)/tests/fuzz/%)
 

@@ -9,7 +9,7 @@ small_tree "$tree"
 printf '#!/bin/sh\necho "$*" >>"%s"\nexec cc "$@"\n' "$dir/calls" >"$dir/compiler"
 chmod +x "$dir/compiler"
 cat >"$tree/../CMakeLists.txt" <<'END'
-cmake_minimum_required(VERSION 3.16)
+cmake_minimum_required(VERSION 4.4)
 project(program C)
 add_subdirectory(krc EXCLUDE_FROM_ALL)
 add_executable(program program.c)

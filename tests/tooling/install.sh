@@ -48,7 +48,7 @@ if command -v cmake >/dev/null; then
     mkdir "$dir/project"
     cp examples/checksum.c "$dir/project"
     cat >"$dir/project/CMakeLists.txt" <<'END'
-cmake_minimum_required(VERSION 3.16)
+cmake_minimum_required(VERSION 4.4)
 project(reader C)
 foreach(version 0.10 1.999 2.0)
   find_package(krc ${version} QUIET)

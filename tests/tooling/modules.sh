@@ -23,7 +23,7 @@ same 'stale entries of tests/parts.mk' '' "$(make --no-print-directory stale-lon
 
 tests_in() {
     make -n unit command python backups PART="$1" | sed -e ':a' -e '/\\$/ { N; s/\\\n//; ba }' | grep scripts/tally |
-        grep -oE 'tests/[a-z0-9_/]*(/test_[a-z0-9_]*|\.sh)|"mypy'
+        grep -oE 'tests/[a-z0-9_/]*(/test_[a-z0-9_]*|\.sh)|bin/mypy'
 }
 all=$(tests_in '' | sort)
 same 'the list of tests' 2 "$(echo "$all" | grep -cE 'cli/stop.sh|fault/test_alloc')"

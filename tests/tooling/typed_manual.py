@@ -32,7 +32,8 @@ def main(directory):
         files.append(directory / f"{name}.py")
         files[-1].write_text(text)
     flags = "--check-untyped-defs", "--ignore-missing-imports", "--follow-imports=silent"
-    command = "mypy", "--cache-dir", directory / "cache", "--no-error-summary", *flags, *files
+    flags += "--cache-dir", str(directory / "cache"), "--no-error-summary"
+    command = sys.executable, "-m", "mypy", *flags, *files
     return subprocess.run(command, env=os.environ | {"MYPYPATH": "python"}).returncode
 
 

@@ -99,7 +99,7 @@ def offline(release, folder):
         doctest = "python", "-m", "doctest", "-o", "ELLIPSIS", release.tree / page
         release.run_program(page, ">>>", *doctest, cwd=work)
     (release.tree / "python").symlink_to(os.path.abspath("python"))
-    typed = "/usr/bin/python3", "-B", os.path.abspath("tests/tooling/typed_manual.py"), folder
+    typed = sys.executable, "-B", os.path.abspath("tests/tooling/typed_manual.py"), folder
     release.run_program("docs", "mypy", *typed, cwd=release.tree)
 
 

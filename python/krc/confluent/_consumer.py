@@ -5,7 +5,7 @@ import functools
 import sys
 import weakref
 from collections.abc import Callable, Mapping
-from typing import TYPE_CHECKING, Any, NoReturn, TypeVar
+from typing import TYPE_CHECKING, Any, NoReturn, Self
 
 import confluent_kafka
 from confluent_kafka import OFFSET_INVALID, KafkaError, TopicPartition
@@ -31,7 +31,6 @@ else:
 
 disguise_messages(confluent_kafka.Message)
 
-Self = TypeVar("Self", bound="Consumer")
 Partitions = list[TopicPartition]
 Callback = Callable[[Any, Partitions], object]
 
@@ -119,7 +118,7 @@ class Consumer(Base):  # type: ignore[misc]
             client.use(self.__group.unsubscribe)
             self.__group.finish_unsubscribing(self)
 
-    def __enter__(self: Self) -> Self:
+    def __enter__(self) -> Self:
         self.__unrelated = current_exceptions()
         return self
 

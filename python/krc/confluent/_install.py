@@ -63,15 +63,11 @@ def on_krc(derived: type) -> type:
     return replacements[derived]
 
 
-# Only old versions of mypy refuse the default of a TypeVar.
+# The comment below is needed only where confluent-kafka is not installed.
 # mypy: no-warn-unused-ignores
 if TYPE_CHECKING:
-    from typing_extensions import TypeVar
 
-    Key = TypeVar("Key", default=Any)  # type: ignore[misc]
-    Value = TypeVar("Value", default=Any)  # type: ignore[misc]
-
-    class DeserializingConsumer(
+    class DeserializingConsumer[Key = Any, Value = Any](
         confluent_kafka.DeserializingConsumer[Key, Value], Consumer  # type: ignore[misc]
     ): ...
 

@@ -3,7 +3,6 @@
 import asyncio
 import contextlib
 import contextvars
-import gc
 import inspect
 import threading
 from collections.abc import Awaitable, Callable
@@ -16,14 +15,6 @@ TASKS_SECONDS = 1.0  # how long a rollback waits for the tasks that the handler 
 
 # Each call of the handler has a value of its own, which the tasks that it starts inherit.
 present_call: contextvars.ContextVar[object] = contextvars.ContextVar("krc.sql call")
-
-
-def is_started_by(call: object, task: "asyncio.Task[Any]") -> bool:
-    """Before Python 3.12, only the garbage collector shows a task's context."""
-    get_context = getattr(task, "get_context", None)
-    found = [get_context()] if get_context else gc.get_referents(task)
-    found.append(getattr(task, "_context", None))  # of a task that is written in Python
-    return any(isinstance(it, contextvars.Context) and it.get(present_call) is call for it in found)
 
 
 class Bridge:
@@ -85,7 +76,9 @@ class Bridge:
     async def _wait_for_tasks(self) -> bool:
         call, self._call = self._call, object()
         deadline = self._loop.time() + TASKS_SECONDS
-        while tasks := [task for task in asyncio.all_tasks() if is_started_by(call, task)]:
+        while tasks := [
+            task for task in asyncio.all_tasks() if task.get_context().get(present_call) is call
+        ]:
             if (left := deadline - self._loop.time()) <= 0:
                 return False
             await asyncio.wait(tasks, timeout=left)

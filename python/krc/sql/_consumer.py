@@ -5,7 +5,7 @@ import inspect
 import os
 import threading
 from collections.abc import Awaitable, Callable, Iterable, Mapping
-from typing import TYPE_CHECKING, Generic, TypeVar, cast, overload
+from typing import TYPE_CHECKING, Generic, Self, TypeVar, overload
 
 from .. import (
     LATEST,
@@ -14,7 +14,6 @@ from .. import (
     Event,
     EventType,
     Findings,
-    Properties,
     Record,
     Stats,
     TokenSource,
@@ -40,7 +39,6 @@ if TYPE_CHECKING:
     from ._bridge import Bridge
 
 Connection = TypeVar("Connection")
-Self = TypeVar("Self")  # typing.Self needs Python 3.11
 
 
 class Consumer(Generic[Connection]):
@@ -106,8 +104,7 @@ class Consumer(Generic[Connection]):
         self.__group_offsets = group_offsets
         self.__connect, self.__on_event, self.__stats = connect, on_event, stats
         self.__bridge: Bridge | None = None  # during run_async()
-        # mypy infers `object` for a dict with texts and numbers.  The values are checked anyway.
-        self.__source = Source(cast(Properties, properties), config_file, token)
+        self.__source = Source(properties, config_file, token)
         self.__is_member: bool | None = None  # None: there are no topics yet
         self.__is_stopped = self.__is_closed = False
         self.__running, self.__ending = threading.Lock(), Ending()
@@ -124,13 +121,13 @@ class Consumer(Generic[Connection]):
             caught_up_events=on_event is not None,
         )
 
-    def __enter__(self: Self) -> Self:
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *_: object) -> None:
         self.close()
 
-    async def __aenter__(self: Self) -> Self:
+    async def __aenter__(self) -> Self:
         return self
 
     async def __aexit__(self, *_: object) -> None:

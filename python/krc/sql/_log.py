@@ -29,5 +29,5 @@ def explain(error: BaseException, message: str) -> None:
     log.error("%s", message)
     if isinstance(error, errors.Error):
         error.args = (f"{error}; {message}",)
-    elif add_note := getattr(error, "add_note", None):  # since Python 3.11
-        add_note(f"krc: {message}")
+    else:
+        error.add_note(f"krc: {message}")

@@ -24,7 +24,6 @@ OFFLINE = {"DD_TRACE_AGENT_URL": f"unix://{BIN}/no-agent"} | {
 }
 PROGRAMS = {
     "faststream": "with_faststream.py",
-    "bytewax": "-m bytewax.run with_bytewax:flow",
     "kombu": "with_kombu.py",
     "aioconsumer": "with_asyncio.py",
     "opentelemetry": "with_opentelemetry.py",

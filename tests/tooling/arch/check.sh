@@ -3,6 +3,7 @@
 #
 #     check.sh MACHINE
 set -eu
+export C_STD=c11 # the cross compilers and the clang of Debian 12 do not know C23
 machine=$1
 build=build/arch/$machine
 root=$PWD/$build/root
@@ -119,9 +120,7 @@ link_for_macos() {
     stand_in libxxhash xxhash
     printf 'void %s(void) {}\n' iconv iconv_open iconv_close >"$root/lib/iconv.c" # Zig lacks Apple's libiconv
     $cc -O0 -g0 -dynamiclib "$root/lib/iconv.c" -o "$root/lib/libiconv.dylib"
-    python=$(basename "$(realpath /usr/bin/python3)")
-    cp -rsf "/usr/include/$python"/* "$root/python"
-    ln -sf "/usr/include/$(gcc -print-multiarch)/$python/pyconfig.h" "$root/python"
+    cp -rsf "$(python3 -c 'import sysconfig; print(sysconfig.get_path("include"))')"/* "$root/python"
     export PKG_CONFIG_LIBDIR="$root/lib" PKG_CONFIG_PATH=
     set -- "$build/krc" "$build/libkrc.dylib" "$build/extension/_lists.abi3.so" "$build/examples/checksum"
     make_with_zig PYTHON_INCLUDE="$root/python" all "$@"

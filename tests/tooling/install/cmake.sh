@@ -10,7 +10,7 @@ git archive -o "$dir/krc.tar" HEAD || exit 1
 cp examples/checksum.c "$dir/project"
 # The command has the project's own flags, and only krc::krc to link with.
 cat >"$dir/project/CMakeLists.txt" <<END
-cmake_minimum_required(VERSION 3.16)
+cmake_minimum_required(VERSION 4.4)
 project(reader C)
 include(FetchContent)
 FetchContent_Declare(krc URL "$dir/krc.tar")

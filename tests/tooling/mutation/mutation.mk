@@ -64,7 +64,7 @@ mutants: $(MUTATED_TESTS) $(if $(filter %.sh,$(CHOSEN_JUDGES)),$(MUTATED)/krc)
 $(MUTATED_SRC): $(MUTATED)/%: % tests/tooling/mutation/instrument.py | deps
 	@mkdir -p $(@D)
 	@echo "  mutate $<"
-	$(Q)$(CLANG_PYTHON) tests/tooling/mutation/instrument.py $< $@ $(filter -std% -D% -I%,$(ALL_CFLAGS))
+	$(Q)$(CLANG_PYTHON) tests/tooling/mutation/instrument.py $< $@ -std=c11 $(filter -D% -I%,$(ALL_CFLAGS))
 
 $(MUTATED_SRC:.c=.o): %.o: %.c
 	$(Q)$(CC) $(ALL_CFLAGS) -w -fsanitize=undefined -fsanitize-undefined-trap-on-error -c $< -o $@

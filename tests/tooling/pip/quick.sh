@@ -4,7 +4,7 @@
 
 me=tests/tooling/pip/quick.sh
 . tests/tooling/pip/common
-hatchling=$(command -v hatchling) || { echo "$me needs: scripts/setup" >&2 && exit 1; }
+hatchling=$PWD/build/test-tools/bin/hatchling
 bin="$dir/an env/bin"
 
 succeeds "$hatchling" build -d "$dir/dist"

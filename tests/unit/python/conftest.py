@@ -3,7 +3,6 @@ import faulthandler
 import os
 import shutil
 import socket
-import tarfile
 
 import pytest
 from logs import BUILD
@@ -11,10 +10,6 @@ from scripted import Scripted
 
 TEST_SECONDS = 600  # with its fixtures, one of which starts a broker and fills it
 STDERR = pytest.StashKey()
-
-# Python 3.12 and 3.13 warn if no filter is chosen, and Debian 12's Python has no filters.
-if hasattr(tarfile, "data_filter"):
-    tarfile.TarFile.extraction_filter = staticmethod(tarfile.data_filter)
 
 
 @pytest.hookimpl(hookwrapper=True)

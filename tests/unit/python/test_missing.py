@@ -203,7 +203,7 @@ def test_only_a_successful_exit_is_replaced(cluster, spoil, other):
             list(consumer)
             raise other
     assert (raised.value is other) == (other.args != (0,))
-    if raised.value is other and sys.version_info >= (3, 11):
+    if raised.value is other:
         assert re.match("krc: .*t-0: ", other.__notes__.pop())
 
 

@@ -3,7 +3,7 @@
 from .base import Adapter, Result, Stack, Values, is_a, result_of
 from .library import Cause, Library
 
-CAUSES = {  # by their messages, because Python 3.10 has no codes
+CAUSES = {  # by their messages, because most of these errors share one code
     " is locked": Cause.CONFLICT,
     "no such table": Cause.NO_TABLE,
     "no such column": Cause.NO_COLUMN,
