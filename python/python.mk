@@ -45,9 +45,13 @@ $(WHEEL_TOOLS)/bin/hatchling:
 	@python3 -m venv $(WHEEL_TOOLS) || { echo "make wheel needs: scripts/setup wheel" >&2; exit 1; }
 	@$(@D)/$(PIP_INSTALL) hatchling wheel patchelf auditwheel
 
+# The machine that installs the wheel may have an older C++ library than the compiler has.
+WHEEL_PROTOBUF := $(if $(PROTOBUF),$(BUILD)/for-wheel/krc-protobuf.so)
+$(BUILD)/for-wheel/krc-protobuf.so: private ALL_LDFLAGS += -s -static-libstdc++ -Wl,--exclude-libs,ALL
+
 .PHONY: wheel
-wheel: $(PACKAGE)/_lists.abi3.so $(WHEEL_TOOLS)/bin/hatchling ## build/wheel/*.whl, with the library and the command
-	@PATH="$(abspath $(WHEEL_TOOLS))/bin:$$PATH" python/make-wheel $(PACKAGE) $(VERSION) $(WHEELS)
+wheel: $(PACKAGE)/_lists.abi3.so $(WHEEL_PROTOBUF) $(WHEEL_TOOLS)/bin/hatchling ## build/wheel/*.whl, with the library and the command
+	@PATH="$(abspath $(WHEEL_TOOLS))/bin:$$PATH" python/make-wheel $(PACKAGE) $(VERSION) $(WHEELS) $(WHEEL_PROTOBUF)
 
 .PHONY: check-pip
 check-pip: wheel ## install with pip, uv and pipx: from a checkout, git, the sdist and the wheel

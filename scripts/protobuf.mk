@@ -25,7 +25,8 @@ $(PROTOBUF_OBJ): $(PROTOBUF_SRC) $(OPTIONS)/COMPILING
 	$(Q)$(CXX) $(ANY_FOLDER) $(PROTOBUF_FLAGS) -DNDEBUG -fPIC -fvisibility=hidden -MMD -MP -Wall -Wextra \
 	    $(if $(WERROR),-Werror) $(CFLAGS_$(VARIANT)) -g1 $(CPPFLAGS) $(CXXFLAGS) $(PROTOBUF_REST) -c $(PROTOBUF_MAIN) -o $@
 
-$(BUILD)/krc-protobuf.so: $(PROTOBUF_OBJ) $(OPTIONS)/LINKING
+$(BUILD)/krc-protobuf.so $(BUILD)/for-wheel/krc-protobuf.so: $(PROTOBUF_OBJ) $(OPTIONS)/LINKING
+	@mkdir -p $(@D)
 	$(Q)$(CXX) $(ALL_LDFLAGS) -shared $(filter %.o,$^) -o $@ $(shell $(PKG) --libs protobuf)
 
 all: $(PROTOBUF)
