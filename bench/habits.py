@@ -77,10 +77,10 @@ def lines_of(row: Row, taken: dict[str, Runs]) -> list[list[str]]:
         for it in taken.values()
     ]
     lines = [
-        [title, name, *map("{:.{}f}".format, map(median, values), (3, 2, 0, 0, 2))]
+        [title, name, *map("{:.{}f}".format, map(median, values), (3, 2, 0, 0, 2), strict=True)]
         for title, name, values in zip((row.title, ""), taken, figures, strict=True)
     ]
-    return [*lines, ["", "ratio", *map(ratio, *figures)]]
+    return [*lines, ["", "ratio", *map(ratio, *figures, strict=True)]]
 
 
 def habits_section(names: list[str]) -> str:

@@ -35,10 +35,11 @@ def lines_of(broker: Broker, database: Postgres, partitions: int, records: int) 
             raise SystemExit(f"{name} has not saved each record once")
     figures = [([TOTAL / float(s) for s in it.said], it.cpu, it.peak) for it in taken.values()]
     lines = [
-        [f"{partitions}", f"{records}", name, *map("{:,.{}f}".format, map(median, it), (0, 2, 0))]
+        [f"{partitions}", f"{records}", name]
+        + [*map("{:,.{}f}".format, map(median, it), (0, 2, 0), strict=True)]
         for name, it in zip(taken, figures, strict=True)
     ]
-    return [*lines, ["", "", "ratio", *map(ratio, *figures)]]
+    return [*lines, ["", "", "ratio", *map(ratio, *figures, strict=True)]]
 
 
 def saving_section() -> str:

@@ -76,7 +76,8 @@ def compare(
     figures = [list(zip(*it, strict=True)) for it in runs.values()]
     title = "PostgreSQL, 1 ms away" if isinstance(database, Postgres) else "SQLite with WAL"
     return [
-        [title, name, f"{median(it[0]):,.0f}", f"{median(it[1]):.1f}", *map(ratio, figures[0], it)]
+        [title, name, f"{median(it[0]):,.0f}", f"{median(it[1]):.1f}"]
+        + [*map(ratio, figures[0], it, strict=True)]
         for name, it in zip(runs, figures, strict=True)
     ]
 

@@ -82,7 +82,8 @@ def test_a_program_sees_what_python_would_show_it(command: str) -> None:
     os.mkdir("app")
     Path("app/main.py").write_text(
         "import atexit, sys\n"
-        "atexit.register(lambda: print(sys.argv, sys.modules['__main__'].__file__))\n"
+        "atexit.register(lambda: print(sys.argv, sys.modules['__main__'].mark))\n"
+        "mark = 'still there'\n"
         "print(__name__, __file__, sys.argv, sys.path[0])\n"
         "sys.exit(7)\n"
     )

@@ -222,7 +222,9 @@ def is_held(value, found):
         )
     if isinstance(value, list):
         return (
-            isinstance(found, list) and all(map(is_held, value, found)) and len(value) == len(found)
+            isinstance(found, list)
+            and len(value) == len(found)
+            and all(map(is_held, value, found, strict=True))
         )
     return value == found or (isinstance(found, Decimal) and value == int(found))
 

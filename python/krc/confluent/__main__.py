@@ -41,7 +41,7 @@ def run_module(name: str, arguments: list[str]) -> None:
 def run_script(path: str, arguments: list[str]) -> None:
     if not os.path.exists(path):
         refuse(f'krc.confluent: there is no file "{path}"; to run a module, use -m')
-    if not getattr(sys.flags, "safe_path", sys.flags.isolated):
+    if not sys.flags.safe_path:
         sys.path[0] = os.path.dirname(os.path.realpath(path))  # as `python SCRIPT` does
     sys.argv[:] = path, *arguments
     if pkgutil.get_importer(path) is not None:  # a directory or a zip file

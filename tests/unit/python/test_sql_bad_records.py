@@ -127,7 +127,7 @@ def test_the_search_keeps_the_order_and_ends_even_if_only_pairs_fail(begins_agai
     for _ in range(30):
         bad, pair, cuts = (set(chance.sample(range(24), k)) for k in (chance.randrange(6), 2, 5))
         cuts, part_max = sorted(cuts | {0, 24}), chance.randint(1, 30)
-        batches = map(range, cuts, cuts[1:])
+        batches = map(range, cuts[:-1], cuts[1:], strict=True)
         saved, found, sizes = search_through(batches, error_of, part_max, begins_again)
         assert saved == sorted({*range(24)} - bad) and found == sorted(bad)
         assert max(sizes) <= part_max
