@@ -93,10 +93,13 @@ $(BUILD)/%.o: %.c $(OPTIONS)/COMPILING | deps
 
 # Everything is optimised for speed.  These directories parse settings, wait for servers or print
 # tables, so they get -O1, which compiles a third faster.  A level in CFLAGS holds for all files.
-LESS_OPTIMISED := $(addprefix cmd/,common metrics offsets views) consumer/config kafka/security/aws \
+LESS_OPTIMISED := $(addprefix cmd/,common metrics offsets views) \
                   $(addprefix tools/,admin archive/s3 backup migrate/translate)
+# Every consumer links these, and they do nothing for each record, so they are optimised for size.
+SMALL := consumer/config kafka/security store
 ifeq ($(VARIANT)$(filter -O%,$(CFLAGS)),release)
 $(LESS_OPTIMISED:%=$(BUILD)/%/%.o): ALL_CFLAGS += -O1
+$(SMALL:%=$(BUILD)/%/%.o): ALL_CFLAGS += -Os
 endif
 
 $(BUILD)/crc32c_table.h: scripts/crc32c-table
@@ -106,7 +109,7 @@ $(BUILD)/base/crc32c.o: $(BUILD)/crc32c_table.h
 $(BUILD)/base/crc32c.o: ALL_CFLAGS += -I$(BUILD)
 
 # What is built again when an option changes.  Each program depends on one of the two libraries.
-COMPILING := $(CC) $(filter-out -Werror,$(ALL_CFLAGS)) $(LIGHT_DEBUG) $(LESS_OPTIMISED)
+COMPILING := $(CC) $(filter-out -Werror,$(ALL_CFLAGS)) $(LIGHT_DEBUG) $(LESS_OPTIMISED) $(SMALL)
 LINKING   := $(AR) $(ALL_LDFLAGS) $(LIBS) $(LIB_SRC) $(CMD_SRC)
 $(foreach name,COMPILING LINKING $(USER_OPTIONS),$(eval $(call remember,$(name))))
 $(OPTIONS)/COMPILING: | $(USER_OPTIONS:%=$(OPTIONS)/%)
