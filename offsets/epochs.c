@@ -20,12 +20,12 @@ static void remove_entry(struct krc_epochs *epochs, int32_t at)
     epochs->count--;
 }
 
-/* Merges the entry with the fewest offsets into the next one, because at most that many records may
- * be read again.  Never removes the last entry. */
+/* Merges the entry of a full list with the fewest offsets into the next one, because at most that
+ * many records may be read again.  Never removes the last entry. */
 __attribute__((noinline)) static void merge_smallest(struct krc_epochs *epochs)
 {
     int32_t smallest = 0;
-    for (int32_t i = 1; i + 1 < epochs->count; i++)
+    for (int32_t i = 1; i + 1 < KRC_EPOCHS_MAX; i++)
         if (epochs->first[i + 1] - epochs->first[i] <
             epochs->first[smallest + 1] - epochs->first[smallest])
             smallest = i;
