@@ -51,7 +51,7 @@ def first_line(why: object) -> str:
 
 
 def members_of(error: BaseException) -> list[BaseException]:
-    return [*getattr(error, "exceptions", ())] if is_named(error, "BaseExceptionGroup") else []
+    return [*error.exceptions] if isinstance(error, BaseExceptionGroup) else []
 
 
 def wrapped_by(error: BaseException) -> list[object]:

@@ -28,7 +28,7 @@ def linked(error, **links):
 
 
 def group(*members):
-    return of_driver("builtins", name="BaseExceptionGroup", exceptions=members)
+    return BaseExceptionGroup("several", members)
 
 
 def test_errors_that_blame_a_record():

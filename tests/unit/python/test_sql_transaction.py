@@ -346,7 +346,7 @@ def test_only_a_timeout_inside_the_driver_is_one_of_the_database(module, causes)
 def test_wrapped_errors_are_found_once_unless_they_are_suppressed():
     inner, other, outer = state(DEADLOCK), state(ABORTED), ValueError()
     outer.__context__ = inner
-    group = of_driver("builtins", name="BaseExceptionGroup", exceptions=[inner])
+    group = BaseExceptionGroup("several", [inner])
     for wrapper in outer, group, of_driver("sqlalchemy", orig=inner):
         assert [*driver_errors(wrapper, other, other)] == [other, inner]
     outer.__suppress_context__ = True
