@@ -258,7 +258,7 @@ def test_damaged_records_in_several_threads(topic, type):
 def allocated_bytes():
     """ASan also counts the memory of libkrc."""
     gc.collect()
-    sys._clear_type_cache()  # it keeps the names of methods that C has called
+    sys._clear_internal_caches()  # they keep the names of methods that C has called
     with contextlib.suppress(AttributeError):
         return ctypes.CDLL(None)["__sanitizer_get_current_allocated_bytes"]()
     return tracemalloc.get_traced_memory()[0]

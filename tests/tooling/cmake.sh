@@ -49,7 +49,7 @@ same 'the source tree' "$files" "$(find "$tree")"
 mkdir -p "$tree/tools/admin"
 echo '#error' >"$tree/tools/admin/broken.c"
 sed -i 's/krc::krc/krc::core/; s/ EXCLUDE_FROM_ALL//' "$tree/../CMakeLists.txt"
-rm "$build/program"
+rm -f "$build/program" "$build/.ninja_deps" # Ninja remembers what the last link has read
 succeeds cmake "$build"
 succeeds cmake --build "$build"
 same 'the program with krc::core' 2 "$("$build/program")"

@@ -79,6 +79,8 @@ FAKE(int, krc_scanner_next, struct krc_scanner *scanner, struct krc_log_batch *b
         scanner->at++;
     if (kind == '\0')
         return 0;
+    /* After a failure, the batch has no meaning.  This one is corrupt for a caller that uses it. */
+    *batch = (struct krc_log_batch){.header.control = true};
     if (strchr("E!#", kind) != NULL)
         return kind == 'E' ? KRC_E_IO : KRC_E_CORRUPT;
     batch->header = (struct krc_batch_header){.base_offset = scanner->at,
