@@ -44,7 +44,7 @@ def fill(servers: str, topic: str) -> None:
 
 
 def measure(work: str, servers: str, words: list[str], copy: str) -> Runs:
-    command = [f"{BUILD}/krc", *words, "-qJ", "-b", servers, "-t", "source"]
+    command = [f"{BUILD}/krc", *words, "-J", "-b", servers, "-t", "source"]
     command += ["--to-bootstrap-server", servers, "--map-topic", f"source={copy}"]
     runs = Runs()
     for _ in range(3):
