@@ -100,6 +100,8 @@ SMALL := consumer/config kafka/security store
 ifeq ($(VARIANT)$(filter -O%,$(CFLAGS)),release)
 $(LESS_OPTIMISED:%=$(BUILD)/%/%.o): ALL_CFLAGS += -O1
 $(SMALL:%=$(BUILD)/%/%.o): ALL_CFLAGS += -Os
+# This one copies every byte that arrives over TLS, and -Os would replace memcpy with a slower instruction.
+$(BUILD)/kafka/security/openssl.o: ALL_CFLAGS += -O2
 endif
 
 $(BUILD)/crc32c_table.h: scripts/crc32c-table
