@@ -45,6 +45,9 @@ class Version:
                         f"{self.folder}/{name}.log")
         for name in ("first", "second", "plain"):
             wait_until(f"the end of {name}", lambda: self.helper("loaded", name).endswith("false"))
+        self.open_transaction()
+
+    def open_transaction(self):
         self.helper("open", "txns", 0, 10)
         self.helper("send", "txns", 0, 0, 20, 10)
 
@@ -158,9 +161,17 @@ class Version:
         if self.name < "2.4":
             done.expect(1).expect_word("too old")
             return
-        # the open transaction holds back the part of check_following's that is in partition 0
-        done.expect(3).expect_word("transactions may be restored in part")
-        compare(f"{self.name}, restore", content(self.java("read_committed")[0], None, "new."),
+        if self.name < "3":
+            # There is no point, so the open transaction holds back a part of check_following's.
+            done.expect(3).expect_word("transactions may be restored in part")
+        else:
+            # The point has the committed records behind the open transaction.  Java's consumer
+            # shows them once a new producer with the same id has aborted it.
+            done.expect(0).expect_word("restoring as of point")
+            self.helper("open", "txns", 0, 0)
+        want = self.java("read_committed")[0]
+        self.open_transaction()
+        compare(f"{self.name}, restore", content(want, None, "new."),
                 content(read(self.helper, self.folder, ["new.txns"])[0]))
         check(f"{self.name}, restored settings", differ(
             *(self.helper("settings", topic).split() for topic in ("txns", "new.txns"))))
@@ -189,8 +200,8 @@ def check_version(name, make):
         if name == LATEST:
             attempt(f"{name}: types of groups", check_group_types, broker, helper, folder, version)
         for part in (it.check_levels, it.check_undecided, it.check_committed, it.check_open,
-                     it.check_store, it.check_following, it.check_lost, it.replay,
-                     it.check_joined, it.check_restore, it.check_stopped):
+                     it.check_store, it.check_following, it.check_lost, it.check_restore,
+                     it.replay, it.check_joined, it.check_stopped):
             attempt(f"{name}: {part.__name__}", part)
 
 
