@@ -80,9 +80,8 @@ def check_parallel_consumer(m):
     m.helper("create", "p", 1)
     m.transactions("p", range(30))
     finished = m.job("parallel", program, "p", "restored", "10", until=lambda out: len(out) >= 24)
-    m.restore("p").expect_word("run again with --drop-metadata")
-    m.restore("p", "--drop-metadata")
-    m.migrate("restored", "p", "--to-group", "moved").expect_word("metadata")
+    m.restore("p").expect_word("without Parallel Consumer's map")
+    m.migrate("restored", "p", "--to-group", "moved").expect_word("without Parallel Consumer's map")
     last = int(m.helper("send", "new.p", 0, 0, 50, 4))  # beyond the end of the map
 
     def skips_work(group):
