@@ -17,16 +17,16 @@ class Cases:
     def __init__(self, folder, broker, helper):
         self.folder, self.cluster, self.helper = folder, ["-b", broker.bootstrap], helper
         helper("create", "state", 1, "cleanup.policy=compact", WEEK)
-        self.fill("state", days=30)
+        self.fill("state", "--force", days=30)  # JSON lines do not say that it was compacted
         self.back_up("state")
 
-    def fill(self, topic, days, has_keys=True):
+    def fill(self, topic, *flags, days, has_keys=True):
         lines = Path(self.folder, "lines")
         record = {"topic": topic, "partition": 0, "value": "v",
                   "timestamp": int(time.time() * 1000) - days * DAY_MS}
         lines.write_text("".join(json.dumps(record | {"key": str(i) if has_keys else None}) + "\n"
                                  for i in range(20)))
-        krc("restore", *self.cluster, "--jsonl", lines, "--execute")
+        krc("restore", *self.cluster, "--jsonl", lines, "--execute", *flags)
 
     def back_up(self, topic):
         krc("replay", *self.cluster, "-t", topic, "--to", f"{self.folder}/of-{topic}", "--format",
@@ -91,7 +91,9 @@ class Cases:
         krc("backup", *self.cluster, "-t", "twice", "--to", archive)
         first, point = self.records("twice"), json.loads(krc("points", archive, "-J"))["id"]
         self.helper("create", "own.twice", 1, "cleanup.policy=compact")
-        self.restore("own.", "twice", "--point", str(point)).expect(1)
+        chosen = "own.", "twice", "--point", str(point)
+        self.restore(*chosen).expect(1).expect_word("nothing changed")
+        self.restore(*chosen, "--force").expect(1)
         self.helper("send", "twice", 0, 0, 10, 8)
         krc("backup", *self.cluster, "-t", "twice", "--to", archive)
         self.configure("own.twice", "cleanup.policy=delete")
