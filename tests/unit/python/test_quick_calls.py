@@ -114,6 +114,7 @@ def test_signals_and_threads_end_a_wait(waiting):
     assert waiting.poll() is None
 
 
+@pytest.mark.filterwarnings("ignore:.*multi-threaded")
 def test_a_forked_child_is_refused(singles):
     batch = singles.poll()
     for call in singles.poll, lambda: singles.ack(batch), lambda: singles.done(batch):
