@@ -32,11 +32,11 @@ def orders(count, first=0):
     ]
 
 
-def fill(cluster, directory, partitions):
+def fill(cluster, directory, partitions, *flags):
     """Creates topics, or continues them: `partitions` has all records of each, by its name."""
     for name, records in partitions.items():
         write_log(directory, records, name)
-    krc("restore", "-d", directory, "-b", cluster.bootstrap, "--execute")
+    krc("restore", "-d", directory, "-b", cluster.bootstrap, "--execute", *flags)
 
 
 def back_up(cluster, topics, to, *flags, **options):

@@ -335,7 +335,8 @@ def test_a_backup(cluster, minio, prefix, hourly, tmp_path):
     write_log(hourly, keyed, "kept-0")
     backup = [*servers, "-t", "^aging[.]", "--to", prefix, "--format", "segment", "--with-groups"]
     for end in (20, 40, 100):
-        krc("restore", "-d", hourly, *servers, "--topic-prefix=aging.", "--until", end, "--execute")
+        target = *servers, "--topic-prefix=aging.", "--force"  # one topic is compacted
+        krc("restore", "-d", hourly, *target, "--until", end, "--execute")
         cluster.helper("commit", "tardy", "aging.t", 0, 15)
         krc("replay", *backup)
     krc("replay", *servers, "-t", "^aging[.]", "--to", tmp_path / "lake", "--format", "parquet")

@@ -55,7 +55,7 @@ def test_large_partitions_are_restored_side_by_side(cluster, prefix, proxy, tmp_
     dice = random.Random(1)
     records = [Record(dice.randbytes(10000), b"%d" % i) for i in range(450)]
     cluster.helper("create", "wide", 16, "cleanup.policy=compact")
-    fill(cluster, tmp_path / "log", {f"wide-{p}": records for p in range(16)})
+    fill(cluster, tmp_path / "log", {f"wide-{p}": records for p in range(16)}, "--force")
     back_up(cluster, "wide", prefix)
     size, store = sum(file["bytes"] for file in prefix.files()), tmp_path / "store"
     rounds = Rounds(proxy)

@@ -26,7 +26,7 @@ class Topic:
     def fill(self, count):
         records = [Record(b"v", b"%d" % i, TIME) for i in range(count)]
         log = write_log(self.tmp_path / uuid.uuid4().hex, records, f"{self.name}-0", per_batch=2)
-        krc("restore", "-d", log, *self.servers, "--execute")
+        krc("restore", "-d", log, *self.servers, "--execute", "--force")  # also if it is compacted
 
     def save(self, archive, *flags):
         krc("replay", *self.servers, "-t", self.name, "--to", archive, *flags)
