@@ -63,9 +63,9 @@ struct Wire {
         const auto *data = reinterpret_cast<const uint8_t *>(bytes.data());
         uint32_t low = 0;
         if (wire_type == Lite::WIRETYPE_FIXED64) {
-            pb::io::CodedInputStream::ReadLittleEndian64FromArray(data, &bits);
+            (void)pb::io::CodedInputStream::ReadLittleEndian64FromArray(data, &bits);
         } else {
-            pb::io::CodedInputStream::ReadLittleEndian32FromArray(data, &low);
+            (void)pb::io::CodedInputStream::ReadLittleEndian32FromArray(data, &low);
             bits = low;
         }
         return true;
