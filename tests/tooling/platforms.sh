@@ -15,6 +15,10 @@ links arm64-apple-macos
 same 'macOS' '0 1 2' "$(count '-z,|-soname') $(count '-install_name.*/libkrc.dylib') $(count '-lssl.*-lpcre2-8')"
 links aarch64-linux-gnu
 same 'Linux' '2 1 0' "$(count -z,relro) $(count '-soname.*/libkrc.so') $(count -lpcre2-8)"
+same 'the iconv of the C library' 0 "$(count -liconv)"
+touch "$dir/libiconv.so"
+LDFLAGS=-L$dir links aarch64-linux-gnu
+same 'GNU libiconv' 2 "$(count -liconv)"
 
 printf 'Name: SQLite\nDescription: of RHEL 8\nVersion: 3.26.0\n' >"$dir/sqlite3.pc"
 make -s BUILD="$dir/build" PKG_CONFIG_PATH="$dir" deps 2>"$dir/err"

@@ -11,7 +11,7 @@ for cc in gcc clang; do
     echo "$("$newest/bin/$cc" --version | head -n 1), $("$newest/bin/openssl" version)"
     succeeds "$newest/bin/$cc" -O2 -Wall -Wextra -Werror -isystem "$newest/include" $host \
         build/amalgamation/krc-core.c -o "$dir/$cc" -L"$newest/lib" -Wl,-rpath,"$newest/lib" \
-        -luv -lsqlite3 -lzstd -llz4 -lz -lssl -lcrypto -ldl -pthread
+        -luv -lsqlite3 -lzstd -llz4 -lz -lssl -lcrypto -liconv -ldl -pthread
     same "a program by $cc" read "$("$dir/$cc" "$server" "$ca")"
     same "a broker's name, with $cc" read "$("$dir/$cc" "localhost:${server##*:}" "$ca")"
     same "an unknown authority, with $cc" 1 "$("$dir/$cc" "$server" probe | grep -c 'self-signed')"
