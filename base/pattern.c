@@ -63,6 +63,7 @@ struct krc_pattern {
     pcre2_code_8 *code;
     pcre2_match_context_8 *limits;
     pcre2_match_data_8 *match;
+    bool suits_dfa;
     size_t workspace_count;
     int workspace[];
 };
@@ -138,6 +139,16 @@ static int prepare_matches(krc_pattern *p, krc_error *error)
     return KRC_OK;
 }
 
+/* In an atomic or possessive group, Java takes the first alternative, but the DFA the longest. */
+static bool may_have_atomic_group(const char *text)
+{
+    static const char signs[][4] = {"(?>", "(*", ")*+", ")++", ")?+", "}+"};
+    for (size_t i = 0; i < sizeof signs / sizeof *signs; i++)
+        if (strstr(text, signs[i]) != NULL)
+            return true;
+    return false;
+}
+
 int krc_pattern_new(krc_pattern **pattern, const char *text, krc_error *error)
 {
     KRC_TRY(krc_library_load(&library, error));
@@ -145,7 +156,7 @@ int krc_pattern_new(krc_pattern **pattern, const char *text, krc_error *error)
     krc_pattern *p = malloc(sizeof *p + count * sizeof *p->workspace);
     if (p == NULL)
         return krc_fail_nomem(error, count * sizeof *p->workspace);
-    *p = (krc_pattern){.workspace_count = count};
+    *p = (krc_pattern){.suits_dfa = !may_have_atomic_group(text), .workspace_count = count};
     memcpy(p->text, text, strnlen(text, sizeof p->text - 1));
     int rc = compile(p, text, error);
     if (rc >= 0)
@@ -172,7 +183,7 @@ int krc_pattern_match(krc_pattern *p, const char *name, krc_error *error)
     PCRE2_SPTR8 subject = (PCRE2_SPTR8)name;
     int rc = pcre.pcre2_match_8(p->code, subject, PCRE2_ZERO_TERMINATED, 0, 0, p->match, p->limits);
     int failure = rc;
-    if (rc < PCRE2_ERROR_NOMATCH)
+    if (rc < PCRE2_ERROR_NOMATCH && p->suits_dfa)
         rc = pcre.pcre2_dfa_match_8(p->code, subject, PCRE2_ZERO_TERMINATED, 0, 0, p->match,
                                     p->limits, p->workspace, p->workspace_count);
     if (rc >= 0 || rc == PCRE2_ERROR_NOMATCH)

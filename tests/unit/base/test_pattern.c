@@ -190,6 +190,9 @@ START_TEST(a_limit_is_an_error)
 {
     hits_limit("^.*(?=.*(?=.*(?=[bc])))", "match limit exceeded");
     hits_limit("^(a+)+\\1[bc]", "match limit exceeded");
+    /* Java finds a match in both, but the DFA would not. */
+    hits_limit("^(?:(a+)+[bc]|(?>a|aa)a{248})$", "match limit exceeded");
+    hits_limit("^(?:(a+)+[bc]|(?:a|aa)?+a{248})$", "match limit exceeded");
 }
 END_TEST
 
