@@ -26,10 +26,11 @@ $P/krc.bash $P/krc.zsh $P/krc.fish: $P/krc.%: $P/completions packaging/krc.%
 
 # For pkg-config and CMake: those with a pkg-config file, and the others.
 PACKAGES := $(LINKED) $(if $(HAVE_ISAL),libisal)
-OTHER_LIBS := -ldl $(if $(FOR_MACOS),-liconv) -pthread $(WITH_ARCHIVES)
+OTHER_LIBS := $(SYSTEM_LIBS) -pthread $(WITH_ARCHIVES)
 SUBST = sed -e 's|@PREFIX@|$(PREFIX)|' -e 's|@LIBDIR@|$(LIBDIR:$(PREFIX)/%=$${prefix}/%)|' \
             -e 's|@INCLUDEDIR@|$(INCLUDEDIR:$(PREFIX)/%=$${prefix}/%)|' -e 's|@VERSION@|$(VERSION)|' \
             -e 's|@SHARED@|$(SHARED)|' -e 's|@CORE_PACKAGES@|$(LINKED)|' \
+            -e "s|@SYSTEM_LIB_LIST@|$$(echo $(SYSTEM_LIBS) | tr " " ";")|" \
             -e 's|@PACKAGES@|$(PACKAGES)|' -e "s|@LIBS@|$(strip $(OTHER_LIBS))|" -e "s|@LIB_LIST@|$$(echo $(OTHER_LIBS) | tr " " ";")|"
 
 $P/krc.pc: packaging/krc.pc.in FORCE

@@ -20,10 +20,11 @@ LINK_OPENSSL ?= $(if $(FOR_LINUX),,1)
 LINK_PCRE2   ?= $(if $(FOR_LINUX),,1)
 LINKED      := $(filter-out $(if $(LINK_OPENSSL),,openssl) $(if $(LINK_PCRE2),,libpcre2-8),$(REQUIRED))
 DEPS_CFLAGS += $(if $(LINK_OPENSSL),,-DKRC_LOAD_OPENSSL) $(if $(LINK_PCRE2),-DKRC_LINK_PCRE2)
-REQUIRED_LIBS := $(shell $(PKG) --libs $(LINKED) 2>/dev/null) -ldl
+REQUIRED_LIBS := $(shell $(PKG) --libs $(LINKED) 2>/dev/null)
 # Where GNU libiconv lies beside those libraries, as in conda's environments, its header is used.
 GNU_ICONV     := $(wildcard $(patsubst -L%,%/libiconv.so,$(filter -L%,$(REQUIRED_LIBS) $(LDFLAGS))))
-REQUIRED_LIBS += $(if $(FOR_MACOS)$(GNU_ICONV),-liconv)
+SYSTEM_LIBS   := -ldl $(if $(FOR_MACOS)$(GNU_ICONV),-liconv)
+REQUIRED_LIBS += $(SYSTEM_LIBS)
 DEPS_LIBS   := $(REQUIRED_LIBS)
 
 HAVE_ISAL := $(if $(WITHOUT_ISAL),,$(shell $(PKG) --exists libisal 2>/dev/null && echo y))

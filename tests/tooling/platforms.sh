@@ -19,6 +19,10 @@ same 'the iconv of the C library' 0 "$(count -liconv)"
 touch "$dir/libiconv.so"
 LDFLAGS=-L$dir links aarch64-linux-gnu
 same 'GNU libiconv' 2 "$(count -liconv)"
+packaging=$(make -s BUILD="$dir/build" print-P)
+make -s BUILD="$dir/build" LDFLAGS="-L$dir" "$packaging/krc.pc" "$packaging/krcConfig.cmake"
+cat "$packaging/krc.pc" "$packaging/krcConfig.cmake" >"$dir/out"
+same 'GNU libiconv for pkg-config, krc::static and krc::core' 3 "$(count -liconv)"
 
 printf 'Name: SQLite\nDescription: of RHEL 8\nVersion: 3.26.0\n' >"$dir/sqlite3.pc"
 make -s BUILD="$dir/build" PKG_CONFIG_PATH="$dir" deps 2>"$dir/err"
