@@ -50,12 +50,16 @@ int krc_judge_addition(struct krc_assigned_partition *assigned, krc_error *error
 static bool keep_mark(struct krc_assigned_partition *assigned, struct krc_work_mark mark)
 {
     struct krc_chosen_position *chosen = &assigned->chosen;
-    if (!assigned->resumes || !krc_stores_positions(assigned->krc))
+    bool is_step = chosen->awaits_step && !assigned->work.has_delivered;
+    chosen->awaits_step = false;
+    if (!assigned->resumes || !(is_step || krc_stores_positions(assigned->krc)))
         return false;
     chosen->mark = mark;
+    chosen->is_step = is_step;
     chosen->opening = assigned->opening;
     chosen->seek_generation = assigned->tracker.offsets.seek_generation;
-    krc_commits_expect_positions(assigned->krc);
+    if (krc_may_store_positions(assigned->krc))
+        krc_commits_expect_positions(assigned->krc);
     return true;
 }
 
@@ -63,7 +67,6 @@ KRC_COLD void krc_keep_position(struct krc_assigned_partition *assigned)
 {
     struct krc_work_mark mark = krc_position_mark(&assigned->tracker.offsets);
     mark.account = krc_account_join(&assigned->work.base, &mark.account);
-    assigned->chosen.awaits_step = false;
     keep_mark(assigned, mark);
 }
 

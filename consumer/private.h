@@ -231,18 +231,25 @@ static inline bool krc_has_offsets(const krc *handle)
     return handle->store != NULL || (handle->client != NULL && handle->config->group_id[0] != '\0');
 }
 
+/* Returns whether krc may store at least the step over a loss without being asked. */
+static inline bool krc_may_store_positions(const krc *handle)
+{
+    if (handle->is_attached || handle->is_of_tool || !krc_has_commit_timer(handle))
+        return false;
+    /* librdkafka's programs expect no commit unless it saves records. */
+    if (krc_is_staging(handle) || (handle->store != NULL && handle->config->asks_group))
+        return handle->config->reset_policy == KRC_RESET_LATEST && handle->member_id == NULL;
+    return !krc_commits_only_if_asked(handle);
+}
+
 /* Returns whether krc stores the positions that it chooses, for partitions that began at KRC_STORED. */
 static inline bool krc_stores_positions(const krc *handle)
 {
     const krc_config *config = handle->config;
-    if (handle->is_attached || handle->is_of_tool || handle->member_id != NULL ||
-        !krc_has_commit_timer(handle))
+    if (!krc_may_store_positions(handle) || handle->member_id != NULL)
         return false;
-    if (krc_is_staging(handle)) /* librdkafka's programs expect no commit unless it saves records */
-        return krc_is_in_group(handle) && config->reset_policy == KRC_RESET_LATEST;
-    if (krc_commits_only_if_asked(handle))
-        return false;
-    return config->auto_commit || handle->store != NULL || krc_is_in_group(handle);
+    return config->auto_commit || krc_is_staging(handle) || handle->store != NULL ||
+           krc_is_in_group(handle);
 }
 
 /* Returns whether auto.offset.reset may choose another start in the next run. */

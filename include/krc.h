@@ -1071,8 +1071,9 @@ struct krc_group_metadata {
 
 /*
  * Gets the member's current metadata.  Call it for each transaction.  The strings are valid until
- * the next call of this function, or krc_close.  From the first call on, krc no longer stores or
- * renews offsets by itself; that call may wait for such a commit that is on its way.
+ * the next call of this function, or krc_close.  From the first call on, krc no longer renews
+ * offsets, and stores only the step over a loss in a partition that has delivered nothing.  The call
+ * may wait for such a commit that is on its way.
  *   - KRC_E_STATE: no group was joined.
  *   - KRC_E_FENCED: the consumer is currently not a member.
  */

@@ -38,7 +38,8 @@ static bool may_include_work(const struct krc_assigned_partition *assigned)
 {
     const krc *handle = assigned->krc;
     return !krc_has_uncommitted_work(assigned) ||
-           (!krc_is_staging(handle) && (handle->config->auto_commit || krc_is_in_group(handle)));
+           (!krc_is_staging(handle) && !handle->config->commits_manually &&
+            (handle->config->auto_commit || krc_is_in_group(handle)));
 }
 
 /* Returns the position that krc has chosen, unless it is stored, or unfinished work precedes it. */
@@ -49,12 +50,23 @@ static struct krc_choice chosen_position(const struct krc_assigned_partition *as
     if (chosen->opening == 0 || chosen->opening != assigned->opening ||
         chosen->seek_generation != work->offsets->seek_generation ||
         chosen->mark.offset <= krc_work_committed_offset(work) ||
-        (work->progress != KRC_PROGRESS_NONE &&
-         (work->progress != KRC_PROGRESS_SINCE_SEEK || !may_include_work(assigned))))
+        (work->progress != KRC_PROGRESS_NONE && (work->progress != KRC_PROGRESS_SINCE_SEEK ||
+                                                 !(chosen->is_step || may_include_work(assigned)))))
         return nothing;
     struct krc_commit_rules rules = {.keeps_start = true, .keeps_passed = true};
     bool is_reached = choose_by(assigned, rules).mark.offset >= chosen->mark.offset;
     return is_reached ? (struct krc_choice){chosen->mark, .is_tentative = true} : nothing;
+}
+
+/*
+ * A program that commits for itself could not pass a loss at which each run fails before its commit.
+ * One that has finished nothing may only be looking, and must leave the loss to the group's application.
+ */
+static bool stores_step(const struct krc_assigned_partition *assigned)
+{
+    const krc *handle = assigned->krc;
+    return assigned->chosen.is_step && krc_may_store_positions(handle) &&
+           (handle->member_id != NULL || handle->commits.timer.finishing == KRC_FINISHING_KNOWN);
 }
 
 /* A reader that has chosen its own start, as tools do, commits only work that it has finished. */
@@ -71,7 +83,8 @@ struct krc_choice krc_committable(const struct krc_assigned_partition *assigned,
     if (!rules.is_asked && handle->reader.hooks != NULL && !assigned->resumes)
         return nothing; /* krc_read does not let a look at a topic move the group */
     struct krc_choice choice = scope == KRC_COMMIT_POSITIONS ? nothing : choose_by(assigned, rules);
-    return choice.mark.offset < 0 && stores ? chosen_position(assigned) : choice;
+    return choice.mark.offset < 0 && (stores || stores_step(assigned)) ? chosen_position(assigned)
+                                                                       : choice;
 }
 
 void krc_release_start(struct krc_assigned_partition *assigned)

@@ -386,6 +386,19 @@ def test_a_new_store_does_not_skip_the_backlog_of_the_group(cluster, tmp_path, r
     assert first_offset(config) == expected + 1
 
 
+@pytest.mark.parametrize("has_store", [False, True])
+@pytest.mark.parametrize("assigns", [False, True])
+def test_an_idle_partition_keeps_its_first_start(cluster, tmp_path, has_store, assigns):
+    config = cluster.properties | {"auto.offset.reset": None, "enable.partition.eof": True}
+    if has_store:
+        config["offset.store.file"] = tmp_path / "db"
+    for _ in range(2):
+        with Consumer(config) as consumer:
+            consumer.assign([T0]) if assigns else consumer.subscribe(["t"])
+            assert consumer.poll(30).offset() == 50
+        cluster.produce()
+
+
 def test_a_failed_first_message_comes_again_despite_latest(cluster):
     config = cluster.properties | {"auto.offset.reset": "latest"}
     with pytest.raises(KeyError), subscribed(config) as consumer:

@@ -136,9 +136,62 @@ START_TEST(the_step_is_stored_when_an_ignored_loss_fails_a_poll)
 }
 END_TEST
 
-START_TEST(closing_does_not_pass_a_loss_that_nobody_has_taken)
+/* The group is at 5, and the log starts at 20. */
+static void lose_with(int records_left)
 {
     LOCKED((put_plain(&p[0], 20), world_delete(&p[0], 20), p[0].committed = 5));
+    if (records_left > 0)
+        LOCKED(put_plain(&p[0], records_left));
+}
+
+START_TEST(a_transactional_producer_gets_past_the_loss_of_a_whole_partition)
+{
+    struct krc_group_metadata metadata;
+    lose_with(0);
+    serve_hold(KRC_API_FETCH);
+    start(_i);
+    wait_for(KRC_EVENT_ASSIGNED, 0);
+    OK(krc_group_metadata(handle, &metadata, &error));
+    serve_hold(KRC_API_COUNT);
+    wait_for(KRC_EVENT_RESET, 0);
+    close_consumer();
+    ck_assert_int_eq(committed(0), 20);
+}
+END_TEST
+
+START_TEST(a_step_never_races_with_a_transactional_producer)
+{
+    struct krc_group_metadata metadata;
+    lose_with(3);
+    serve_hold(KRC_API_FETCH);
+    start(MEMBER);
+    UNTIL(serve_requests(KRC_API_FETCH) > 0, poll_once());
+    OK(krc_group_metadata(handle, &metadata, &error));
+    LOCKED(world_fail(KRC_API_OFFSET_FETCH, 0, KRC_KAFKA_UNSTABLE_OFFSET_COMMIT, 1));
+    serve_hold(KRC_API_COUNT);
+    wait_for(KRC_EVENT_RESET, 0);
+    krc_done(next_batch(0, 20));
+    settle();
+    close_consumer();
+    ck_assert_int_eq(committed(0), 5);
+}
+END_TEST
+
+START_TEST(manual_commits_get_past_a_loss_but_a_look_does_not)
+{
+    lose_with(3);
+    assign(0, KRC_STORED);
+    wait_for(KRC_EVENT_RESET, 0);
+    (_i ? krc_done : krc_release)(next_batch(0, 20));
+    settle();
+    close_consumer();
+    ck_assert_int_eq(committed(0), _i ? 20 : 5);
+}
+END_TEST
+
+START_TEST(closing_does_not_pass_a_loss_that_nobody_has_taken)
+{
+    lose_with(0);
     start(_i);
     UNTIL(handle->untaken.count > 0, poll_once());
     close_consumer();
@@ -267,6 +320,10 @@ int main(void)
     tcase_add_loop_test(tc, the_trimmed_start_of_an_idle_partition_is_lost_once, 0, KINDS);
     tcase_add_loop_test(tc, a_step_waits_for_the_event_and_includes_no_later_batch, 0, WITH_STORE);
     tcase_add_loop_test(tc, the_step_is_stored_when_an_ignored_loss_fails_a_poll, 0, KINDS);
+    tcase_add_loop_test(tc, a_transactional_producer_gets_past_the_loss_of_a_whole_partition, 0,
+                        AUTOMATIC);
+    tcase_add_test(tc, a_step_never_races_with_a_transactional_producer);
+    tcase_add_loop_test(tc, manual_commits_get_past_a_loss_but_a_look_does_not, 0, 2);
     tcase_add_loop_test(tc, closing_passes_the_aborted_records_after_the_last_commit, 0, KINDS);
     tcase_add_loop_test(tc, closing_does_not_pass_a_loss_that_nobody_has_taken, 0, WITH_STORE);
     tcase_add_loop_test(tc, unfinished_work_holds_the_step_back, 0, 2);

@@ -114,6 +114,15 @@ def test_a_service_with_manual_commits_gets_past_a_loss(cluster, how):
     assert committed(cluster.properties) == 30
 
 
+def test_a_service_that_commits_now_and_then_gets_past_a_loss(cluster):
+    lose(cluster)
+    with pytest.raises(LostError), krc.Consumer(cluster.properties) as consumer:
+        consumer.subscribe("t")
+        for batch in consumer:
+            consumer.ack(batch)
+    assert committed(cluster.properties) == 20
+
+
 def test_a_job_that_dies_of_a_loss_has_stored_the_step_over_it(cluster):
     lose(cluster, 100)
     program = (
