@@ -59,6 +59,11 @@ int krc_committed_add(krc_committed_list *list, const struct krc_committed *row,
 int krc_committed_parse(krc_committed_list *list, const char *text, size_t len, const char *group,
                         krc_error *error) KRC_MUST_USE;
 
+/* Reads the offsets that a backup has saved, except those of a group without a name, which cannot be
+ * restored.  Free the list after an error too. */
+int krc_committed_from_saved(krc_committed_list **list, const char *text, size_t len,
+                             krc_error *error) KRC_MUST_USE;
+
 /*
  * These write a list as text.  Write errors stay in the stream.  Rows without an offset are left
  * out.  False: out of memory.

@@ -527,6 +527,18 @@ START_TEST(rows_without_an_offset_are_not_written)
 }
 END_TEST
 
+START_TEST(a_backup_with_a_nameless_group_opens)
+{
+    static const char text[] = "[{\"group\":\"\",\"topic\":\"t\",\"partition\":0,\"offset\":1},"
+                               "{\"group\":\"g\",\"topic\":\"t\",\"partition\":0,\"offset\":2}]";
+    krc_committed_list *list;
+    ck_assert_int_ge(krc_committed_from_saved(&list, text, strlen(text), &error), 0);
+    ck_assert_str_eq(krc_committed_at(list, 0)->group, "g");
+    ck_assert_ptr_null(krc_committed_at(list, 1));
+    krc_committed_list_free(list);
+}
+END_TEST
+
 int main(void)
 {
     const TTest *const tests[] = {
@@ -541,6 +553,7 @@ int main(void)
         a_changed_offset_adds_a_reset,
         offsets_that_have_changed_in_the_meantime,
         an_invalid_topic_id_is_refused,
+        a_backup_with_a_nameless_group_opens,
         rows_without_an_offset_are_not_written,
     };
     return run_tests("committed", tests, sizeof tests / sizeof *tests, NULL, NULL);

@@ -303,6 +303,23 @@ START_TEST(a_group_name_with_a_nul)
 }
 END_TEST
 
+static void list_without_name(enum krc_api_name api, void *response)
+{
+    struct krc_list_groups_response *r = response;
+    if (api == KRC_API_LIST_GROUPS && r->group_count > 0)
+        r->groups[0].group.len = 0;
+}
+
+START_TEST(a_group_without_a_name_is_left_out)
+{
+    edit(list_without_name);
+    topic->partitions[0].committed = 5;
+    ck_assert_int_eq(read_groups(NULL), KRC_OK);
+    ck_assert_ptr_null(krc_group_at(groups, 0));
+    ck_assert_ptr_null(krc_committed_at(offsets, 0));
+}
+END_TEST
+
 START_TEST(of_folders)
 {
     ck_assert_int_eq(krc_config_set(config, "bootstrap.servers", "", &error), KRC_OK);
@@ -535,6 +552,7 @@ int main(void)
                                   a_topic_id_that_metadata_does_not_have,
                                   offsets_of_invalid_topic_names,
                                   a_group_name_with_a_nul,
+                                  a_group_without_a_name_is_left_out,
                                   of_folders,
                                   an_empty_group_is_moved,
                                   members_are_not_moved,

@@ -293,10 +293,13 @@ static int add_name(struct reading *r, struct krc_bytes group, struct krc_bytes 
     return g->name == NULL ? KRC_E_NOMEM : (r->count++, KRC_OK);
 }
 
-/* Not the groups of Kafka Connect and the like.  One that only keeps offsets has no protocol type. */
-static bool reads_topics(struct krc_bytes protocol_type)
+/*
+ * Not the groups of Kafka Connect and the like.  One that only keeps offsets has no protocol type.
+ * Brokers accept commits without a group's name, but refuse to describe or join that group.
+ */
+static bool reads_topics(struct krc_bytes name, struct krc_bytes protocol_type)
 {
-    return protocol_type.len == 0 || krc_group_type_named(protocol_type) != NULL;
+    return name.len > 0 && (protocol_type.len == 0 || krc_group_type_named(protocol_type) != NULL);
 }
 
 static enum krc_response_action take_names(struct krc_request *call,
@@ -306,7 +309,7 @@ static enum krc_response_action take_names(struct krc_request *call,
     *code = from->error_code;
     enum krc_response_action action = krc_request_action(call, *code);
     for (int32_t i = 0; *code == 0 && call->rc >= 0 && i < from->group_count; i++)
-        if (reads_topics(from->groups[i].protocol_type))
+        if (reads_topics(from->groups[i].group, from->groups[i].protocol_type))
             call->rc =
                 add_name(call->arg, from->groups[i].group, from->groups[i].type, call->node_id);
     return action;

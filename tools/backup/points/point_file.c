@@ -277,8 +277,7 @@ static int read_point_offsets(struct krc_saved_point *point, const struct krc_js
     if (krc_json_items(krc_json_member(root, "offsets")) == NULL)
         return KRC_OK;
     offsets += strlen(POINT_OFFSETS);
-    return krc_committed_from_text(&point->offsets, offsets, (size_t)(end + 1 - offsets), NULL,
-                                   error);
+    return krc_committed_from_saved(&point->offsets, offsets, (size_t)(end + 1 - offsets), error);
 }
 
 int krc_point_parse(struct krc_saved_point *point, int64_t id, struct krc_bytes text,

@@ -119,8 +119,8 @@ int krc_saved_topic_parse(struct krc_saved_topic *saved, struct krc_bytes text, 
         rc = read_topic(saved, root, error);
     krc_json_free(root);
     return rc <= 0 ? rc
-                   : krc_committed_from_text(&saved->offsets, (const char *)text.data, text.len,
-                                             NULL, error);
+                   : krc_committed_from_saved(&saved->offsets, (const char *)text.data, text.len,
+                                              error);
 }
 
 int krc_saved_topic_read(struct krc_saved_topic *saved, const char *name, struct krc_bytes text,

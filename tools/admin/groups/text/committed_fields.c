@@ -192,7 +192,8 @@ static int add_to_list(struct krc_offsets_file *in, struct krc_committed *row, c
         row->group = in->group != NULL ? in->group : KRC_DEFAULT_GROUP;
     row->lacks_group = in->group == NULL && strcmp(row->group, KRC_DEFAULT_GROUP) == 0;
     if (row->group[0] == '\0')
-        return krc_fail(in->error, KRC_E_INVALID, "%s: empty group name", place);
+        return in->is_saved ? KRC_OK
+                            : krc_fail(in->error, KRC_E_INVALID, "%s: empty group name", place);
     if (in->group != NULL)
         KRC_TRY(rename_group(in, row, place));
     int rc = krc_check_topic_name(row->topic, in->error);

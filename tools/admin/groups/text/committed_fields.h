@@ -69,6 +69,7 @@ struct krc_offsets_file {
     const char *group; /* the group that the caller has named; NULL: none */
     char *named;       /* group in the text that is renamed to `group`; NULL: none yet */
     bool has_group;    /* the text has `group`, so its other groups are skipped, not renamed */
+    bool is_saved;     /* a backup wrote the text, so an empty group name is no slip */
     enum {
         KRC_GROUPS_NEEDED,
         KRC_GROUPS_UNUSED, /* the caller ignores groups, so an ambiguous group is not an error */

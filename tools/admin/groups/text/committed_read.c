@@ -125,15 +125,28 @@ static int refuse_log_end(void *arg, const struct krc_mention *mention, krc_erro
         mention->line, mention->column, (int)mention->row.offset);
 }
 
-int krc_committed_parse(krc_committed_list *list, const char *text, size_t len, const char *group,
-                        krc_error *error)
+static int parse_text(struct krc_offsets_file in, const char *text, size_t len, krc_error *error)
 {
-    struct krc_offsets_file in = {
-        .list = list, .group = group, .mentioned = refuse_log_end, .error = error};
     struct krc_buffer file = {0};
+    in.mentioned = refuse_log_end;
+    in.error = error;
     int rc = krc_buffer_append(&file, text, len, error);
     if (rc >= 0)
         rc = krc_offsets_file_read(&in, &file);
     krc_buffer_free(&file);
     return rc;
+}
+
+int krc_committed_parse(krc_committed_list *list, const char *text, size_t len, const char *group,
+                        krc_error *error)
+{
+    return parse_text((struct krc_offsets_file){.list = list, .group = group}, text, len, error);
+}
+
+int krc_committed_from_saved(krc_committed_list **list, const char *text, size_t len,
+                             krc_error *error)
+{
+    if ((*list = krc_committed_list_new()) == NULL)
+        return krc_fail_nomem(error, sizeof **list);
+    return parse_text((struct krc_offsets_file){.list = *list, .is_saved = true}, text, len, error);
 }
