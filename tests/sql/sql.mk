@@ -42,6 +42,6 @@ check-brokers: $(if $(filter sql,$(or $(SCENARIOS),sql)),wheel $(DRIVERS)/instal
 
 .PHONY: mutants-sql
 mutants: $(if $(MODULE)$(FILE)$(filter mutants,$(VARIANT)),,mutants-sql)
-mutants-sql: $(BUILD)/python/krc/_lists.abi3.so ## only the mutants of krc.sql
+mutants-sql: $(BUILD)/python/krc/_lists.abi3.so $(TEST_TOOLS)/installed ## only the mutants of krc.sql
 	@PYTHONPATH=$(BUILD)/python PYTHONPYCACHEPREFIX=$(abspath $(BUILD))/pycache PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 \
-	    $(CLANG_PYTHON) tests/tooling/mutation/python.py
+	    $(TEST_TOOLS)/bin/python tests/tooling/mutation/python.py

@@ -21,6 +21,7 @@ OWN_JUDGES_tools/batches := $(wildcard tests/unit/batches/test_*.c) \
                             $(patsubst %,tests/unit/kafka/records/test_%.c,memory shortcuts)
 OWN_JUDGES_consumer := $(patsubst %,tests/unit/consumer/test_checkpoint_%.c,rules text) \
                        $(patsubst %,tests/unit/consumer/test_%.c,merge merge_online)
+OWN_JUDGES_examples/saver_src := tests/unit/examples/saver_src/test_saver.c
 OWN_JUDGES_consumer/read := $(wildcard tests/unit/consumer/read/test_*_rules.c)
 OWN_JUDGES_consumer/source := tests/unit/consumer/commit/test_writer.c
 OWN_JUDGES_tools/backup/restore := tests/unit/backup/restore/test_exactness.c
