@@ -9,8 +9,8 @@ enum { MINUTE_MS = 60000, CLOCK_SKEW_MS = MINUTE_MS };
 
 bool krc_evidence_needs_more(const struct krc_txn_evidence *e)
 {
-    return e->next < e->end && e->bytes < KRC_EVIDENCE_BYTES &&
-           (e->broker_ms < 0 || !e->has_others);
+    int64_t limit = e->reads_on && !e->has_others ? KRC_OWN_EVIDENCE_BYTES : KRC_EVIDENCE_BYTES;
+    return e->next < e->end && e->bytes < limit && (e->broker_ms < 0 || !e->has_others);
 }
 
 void krc_evidence_add(struct krc_txn_evidence *e, const struct krc_batch_header *h)

@@ -10,7 +10,8 @@
 #include "base/error.h"
 #include "kafka/records/batch.h"
 
-enum { KRC_EVIDENCE_BYTES = 1 << 20 }; /* krc reads no further behind a transaction */
+/* How far krc reads behind a transaction: usually, and if all that was its own and nothing dates it. */
+enum { KRC_EVIDENCE_BYTES = 1 << 20, KRC_OWN_EVIDENCE_BYTES = 1 << 30 };
 
 /* What the batches from the last stable offset on have shown so far. */
 struct krc_txn_evidence {
@@ -20,6 +21,7 @@ struct krc_txn_evidence {
     int64_t own_ms;    /* the timestamp of the transaction's first record, or -1 */
     int64_t broker_ms; /* the time of the first batch that a broker has stamped, or -1 */
     bool has_others;   /* a batch does not belong to the transaction */
+    bool reads_on;     /* up to KRC_OWN_EVIDENCE_BYTES, or another batch */
 };
 
 enum krc_txn_age {

@@ -45,6 +45,7 @@ struct krc_stuck_search krc_stuck_search_at(struct krc_queries *queries, const k
 static enum krc_stuck_step ask_for_batches(struct krc_stuck_search *s)
 {
     s->query.type = KRC_QUERY_RECORDS;
+    s->query.read_committed = false;
     s->query.position = s->evidence.next;
     s->query.examiner = &s->examiner;
     krc_query_ask(s->queries, &s->query);
@@ -97,6 +98,11 @@ static enum krc_stuck_step take_recent(struct krc_stuck_search *s)
     const struct krc_partition_query *q = &s->query;
     if (q->rc >= 0 && q->offset >= 0 && !krc_timestamp_is_future(q->found_timestamp, utc_ms(s)))
         return KRC_STUCK_HARMLESS;
+    if (!s->evidence.reads_on && !s->needs_offsets) { /* it may be a backfill's first transaction */
+        s->evidence.reads_on = true;
+        if (krc_evidence_needs_more(&s->evidence))
+            return ask_for_batches(s);
+    }
     if (s->deadline_ms == 0)
         s->deadline_ms = s->queries->link->now_ms + s->config->window_wait_ms;
     return ask_for_stable(s);

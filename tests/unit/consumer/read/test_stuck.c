@@ -22,7 +22,7 @@ static const struct scene {
     {YOUNG, OLD, OLD, .verdict = COMPLETE},
     {OLD, OLD, YOUNG, .verdict = STUCK_AFTER_WAITING},
     {FUTURE, FUTURE, OLD, .verdict = STUCK_AFTER_WAITING},
-    {OLD, OLD, .is_large = true, .verdict = STUCK_AFTER_WAITING},
+    {OLD, OLD, OLD, .is_large = true, .verdict = STUCK_AFTER_WAITING},
 };
 
 enum { SCENES = sizeof scenes / sizeof *scenes, WAIT_MS = 300 };
@@ -122,6 +122,16 @@ START_TEST(the_same_batches_decide_in_a_log_directory)
 }
 END_TEST
 
+START_TEST(a_large_first_transaction_of_a_backfill_hides_nothing)
+{
+    static const struct scene backfill = {OLD, OLD, .is_large = true, .verdict = COMPLETE};
+    build(&backfill);
+    set("window.wait.ms", "300");
+    subscribe(KRC_STORED, KRC_PRESENT_END);
+    check_verdict(&backfill, read_five(-1));
+}
+END_TEST
+
 START_TEST(the_limit_can_be_raised)
 {
     build(&scenes[0]);
@@ -216,6 +226,7 @@ int main(void)
     tcase_add_loop_test(tc, the_batches_around_it_decide_in_a_cluster, 0, 2 * SCENES);
     tcase_add_loop_test(tc, the_same_batches_decide_in_a_log_directory, 0, SCENES);
     tcase_add_test(tc, the_limit_can_be_raised);
+    tcase_add_test(tc, a_large_first_transaction_of_a_backfill_hides_nothing);
     tcase_add_test(tc, a_transaction_that_ends_meanwhile_is_not_stuck);
     tcase_add_test(tc, its_own_old_marker_proves_nothing);
     tcase_add_loop_test(tc, a_later_catching_up_sees_a_transaction_that_begins_at_the_last_end, 0,
