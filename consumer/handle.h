@@ -25,6 +25,7 @@ struct krc_chosen_position {
     uint32_t seek_generation;
     bool awaits_step; /* a loss was reported, and the position is about to pass it */
     bool is_step;     /* the mark passes a loss, and no batch was delivered before it */
+    bool is_returned; /* krc_read has returned that loss */
     /* Whether the first batch waits until the partition's start is stored. */
     enum { KRC_START_FREE, KRC_START_DUE, KRC_START_STORING, KRC_START_TRIED } start;
 };

@@ -56,6 +56,7 @@ static bool keep_mark(struct krc_assigned_partition *assigned, struct krc_work_m
         return false;
     chosen->mark = mark;
     chosen->is_step = is_step;
+    chosen->is_returned = false;
     chosen->opening = assigned->opening;
     chosen->seek_generation = assigned->tracker.offsets.seek_generation;
     if (krc_may_store_positions(assigned->krc))

@@ -239,14 +239,16 @@ static inline bool krc_may_store_positions(const krc *handle)
     /* librdkafka's programs expect no commit unless it saves records. */
     if (krc_is_staging(handle) || (handle->store != NULL && handle->config->asks_group))
         return handle->config->reset_policy == KRC_RESET_LATEST && handle->member_id == NULL;
-    return !krc_commits_only_if_asked(handle);
+    return !handle->config->commits_manually &&
+           (!krc_commits_only_if_asked(handle) || krc_is_in_group(handle));
 }
 
 /* Returns whether krc stores the positions that it chooses, for partitions that began at KRC_STORED. */
 static inline bool krc_stores_positions(const krc *handle)
 {
     const krc_config *config = handle->config;
-    if (!krc_may_store_positions(handle) || handle->member_id != NULL)
+    if (!krc_may_store_positions(handle) || handle->member_id != NULL ||
+        (handle->reader.hooks != NULL && !config->auto_commit))
         return false;
     return config->auto_commit || krc_is_staging(handle) || handle->store != NULL ||
            krc_is_in_group(handle);

@@ -285,7 +285,8 @@ enum { KRC_CATCH_UP = -2 };
  * and at the end.  It does so for a member, and for partitions that started at KRC_STORED.  At the
  * end, it also leaves the group.  It neither commits nor leaves if you have set
  * "enable.auto.commit" to false or "commit.manual" to true, or have attached a database.  Then only
- * krc_commit commits.  If only a properties file has enable.auto.commit=false, and the program
+ * krc_commit commits records; call it after KRC_E_LOST too, before you exit, or the next run may meet
+ * that loss again.  If only a properties file has enable.auto.commit=false, and the program
  * never commits, krc_read or krc_leave fails once with KRC_E_STATE at the end, or after
  * "max.poll.interval.ms".
  *

@@ -65,8 +65,11 @@ static struct krc_choice chosen_position(const struct krc_assigned_partition *as
 static bool stores_step(const struct krc_assigned_partition *assigned)
 {
     const krc *handle = assigned->krc;
-    return assigned->chosen.is_step && krc_may_store_positions(handle) &&
-           (handle->member_id != NULL || handle->commits.timer.finishing == KRC_FINISHING_KNOWN);
+    if (!assigned->chosen.is_step || !krc_may_store_positions(handle))
+        return false;
+    if (handle->reader.hooks != NULL)
+        return assigned->chosen.is_returned;
+    return handle->member_id != NULL || handle->commits.timer.finishing == KRC_FINISHING_KNOWN;
 }
 
 /* A reader that has chosen its own start, as tools do, commits only work that it has finished. */

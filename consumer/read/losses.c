@@ -124,12 +124,18 @@ int krc_take_loss(krc *handle, krc_error *error)
                         "their offsets");
     }
     struct krc_assigned_partition *assigned = partition_of(handle, *link);
+    int64_t end = (*link)->end;
     *error = (*link)->error;
     drop(&handle->reader, link);
-    if (error->code == KRC_E_LOST && krc_commits_by_itself(handle) && assigned != NULL &&
-        assigned->resumes)
+    if (error->code != KRC_E_LOST || assigned == NULL || !assigned->resumes)
+        return error->code;
+    if (krc_commits_by_itself(handle)) {
         commit_past(assigned);
-    return error->code;
+    } else if (assigned->chosen.mark.offset <= end) { /* else it also passes a later loss */
+        assigned->chosen.is_returned = true;
+        krc_commits_store_positions(handle);
+    }
+    return KRC_E_LOST;
 }
 
 void krc_free_losses(krc *handle)

@@ -79,6 +79,20 @@ START_TEST(with_manual_commits_a_restart_meets_the_loss_again)
 }
 END_TEST
 
+START_TEST(a_member_with_manual_commits_gets_past_a_loss)
+{
+    set("enable.auto.commit", "false");
+    lose_records();
+    become_member();
+    expect_loss(1, 5);
+    ck_assert_int_eq(committed(1), 20);
+    ck_assert_int_eq(read_within(SOON_MS), 1);
+    ck_assert_int_eq(read_within(SOON_MS), 1);
+    close_consumer();
+    ck_assert_int_eq(committed(1), 20);
+}
+END_TEST
+
 START_TEST(nothing_passes_the_error_of_the_policy_none)
 {
     set("auto.offset.reset", "none");
@@ -299,6 +313,7 @@ int main(void)
     tcase_add_test(tc, a_waiting_call_returns_a_loss_on_a_quiet_topic);
     tcase_add_test(tc, a_failed_commit_does_not_hide_the_loss);
     tcase_add_test(tc, with_manual_commits_a_restart_meets_the_loss_again);
+    tcase_add_test(tc, a_member_with_manual_commits_gets_past_a_loss);
     tcase_add_test(tc, nothing_passes_the_error_of_the_policy_none);
     tcase_add_loop_test(tc, each_loss_comes_at_its_place, 0, 2);
     tcase_add_test(tc, an_error_waits_for_the_loss_before_it);
