@@ -536,6 +536,7 @@ enum krc_reset_target {
  *   - KRC_E_INVALID: KRC_TO_SHIFTED and KRC_TO_CURRENT need a committed offset.
  *   - KRC_E_STATE: KRC_TO_EARLIEST, KRC_TO_LATEST and KRC_TO_TIME need logs; or the groups are in a
  *     log directory; or the group only has a copy of the offsets in a store ("commit.to.group").
+ *     If that store is no longer used, apply a reset to KRC_TO_CURRENT first.
  *
  * The call can also fail like krc_admin_fetch_offsets.
  */

@@ -146,17 +146,19 @@ def test_a_copy_of_a_store_is_not_moved(name, group, admin, tmp_path):
         assert suggested == ["--store", str(tmp_path.resolve() / name)]
     with pytest.raises(errors.StateError, match="only has a copy"):
         admin.plan_reset("g", to=0)
-    logs.krc("offsets", "reset", "--to-current", "--execute", *group)
     logs.krc("offsets", "reset", "--to-earliest", "--execute", *group[:2], "--all-groups", status=1)
     assert committed(admin) == {0: 10, 1: 10}
     done = logs.krc("offsets", "reset", "--to-earliest", "--execute", *group, *suggested)
     assert done.stderr == b""
 
 
-def test_a_copy_of_a_replay_is_not_moved(group, tmp_path):
+def test_a_copy_of_a_replay_is_not_moved_until_it_is_released(group, admin, tmp_path):
     logs.krc("replay", "-t", "t", "--to", tmp_path / "lake", "--commit", *group)
     done = logs.krc("offsets", "reset", "--to-earliest", "--execute", *group, status=1)
     assert b'/lake"' in done.stderr
+    logs.krc(*done.stderr.decode().split("first: krc ")[1].split(), *group)
+    logs.krc("offsets", "reset", "--to-earliest", "--execute", *group)
+    assert committed(admin) == {0: 0, 1: 0}
 
 
 NAMES = ["=1+1", "+a", "-old", "@x", " =pad", "\t=tab", '=HYPERLINK("a","b")', "'=1+1", "'", "g"]

@@ -10,6 +10,8 @@
 #include "base/shell.h"
 #include "base/mirror_mark.h"
 
+#define RELEASE "release the group first: krc offsets reset --to-current --execute"
+
 /* Returns what follows the prefix, or NULL.  The metadata may be NULL. */
 static const char *name_after(const char *metadata, const char *prefix)
 {
@@ -46,12 +48,12 @@ static int refuse_mirrored(const struct krc_committed *old, krc_error *error)
             error, KRC_E_STATE,
             "cannot move group \"%.200s\": it only has a copy of the offsets of the "
             "replay to \"%s\"; to start elsewhere, replay to a new output; if that replay "
-            "is no longer used, delete the group's offsets first",
+            "is no longer used, " RELEASE,
             old->group, name.text);
     return krc_fail(error, KRC_E_STATE,
                     "cannot move group \"%.200s\": it only has a copy of the offsets in a store "
                     "(commit.to.group); stop its consumer, and move it on that machine with %s; if "
-                    "the store is no longer used, delete the group's offsets first",
+                    "the store is no longer used, " RELEASE,
                     old->group, *store == '\0' ? "--store" : KRC_SHELL("--store", name.text));
 }
 
@@ -62,11 +64,9 @@ int krc_plan_refuse_mirrored(const krc_admin *admin, krc_plan *plan, krc_error *
         const struct krc_committed *old =
             krc_committed_find(plan->old_offsets, c->group, c->topic, c->partition);
         bool is_copy = admin->store == NULL && old != NULL && is_mirror_mark(old->metadata);
-        if (is_copy && c->new_offset != old->offset)
+        if (is_copy && c->new_offset != old->offset && c->wanted_offset != old->offset)
             return refuse_mirrored(old, error);
-        if (is_copy)
-            p->metadata = old->metadata;
-        else if (is_mirror_mark(p->metadata))
+        if (is_mirror_mark(p->metadata))
             p->metadata = "";
     }
     return KRC_OK;

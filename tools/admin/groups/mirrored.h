@@ -8,8 +8,8 @@
 
 /*
  * For a reset or an import: fails with KRC_E_STATE if the plan moves such a copy, because nothing
- * reads it, and the next copy would overwrite the change.  Otherwise it drops the marks that came
- * with imported rows, because the new offsets are no copies.
+ * reads it, and the next copy would overwrite the change.  Otherwise it drops the marks, because the
+ * new offsets are no copies.  So a reset to the current offsets releases a group until its next copy.
  */
 int krc_plan_refuse_mirrored(const krc_admin *admin, krc_plan *plan, krc_error *error) KRC_MUST_USE;
 
