@@ -344,6 +344,9 @@ enum {
     P_KEPT(P_READING, "record.filter", "key=K&header=N=V&grep=T&where=PATH=T", "", \
         "Selects the records that krc read and replays output (--key, --header, --grep, " \
         "--where). %XX stands for any byte. krc_next still returns all records."), \
+    P_FLAG(P_READING, "record.filter.check.paths", "true", checks_filter_paths, \
+        "Takes a path of --where that no record has for a misspelling, and refuses a new " \
+        "output. Set it to false for a field that only future records will have."), \
     P_MS(P_NETWORK, "request.timeout.ms", "30000", request_timeout_ms, 0, INT32_MAX, \
         "A request fails, and its connection is closed, if nothing arrives for this long. A " \
         "response that keeps arriving at 64 kbit/s or more may take longer."), \

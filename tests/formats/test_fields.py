@@ -246,6 +246,13 @@ def test_rejected_records_do_not_choose_the_columns(topic):
     krc("replay", "-d", topic.logs, "--to", topic.out, "--key=2", *decode)
 
 
+def test_a_nightly_read_does_not_miss_an_optional_field(tmp_path):
+    logs = write_log(tmp_path / "logs", [Record(b'{"rare":1}'), Record(b'{"id":1}')])
+    read = "read", "-qd", logs, "--store", tmp_path / "db", "--where=value.rare=1"
+    assert krc(*read, "-c1").stdout
+    assert not krc(*read).stderr
+
+
 def test_a_misspelt_path(tmp_path):
     values = [b'{"id":1}'] * 500 + [b'{"rare":1}'] + [b'{"id":1}'] * 500
     logs, out = write_log(tmp_path / "logs", [*map(Record, values)]), tmp_path / "out"
@@ -255,6 +262,7 @@ def test_a_misspelt_path(tmp_path):
     replay = "replay", "-qd", logs, "--to", out
     assert b"value.di" in krc(*replay, "--where=value.di!=1", status=2).stderr
     assert not out.exists()
+    krc(*replay[:-1], tmp_path / "later", "--where=value.di=1", "-Xrecord.filter.check.paths=false")
     krc(*replay, "--where=value.rare=1", "-c1")
     assert offsets(out) == [500]
     assert b"--where" in krc(*replay, "--where=value.rare=2", status=1).stderr

@@ -4,6 +4,7 @@
  * It reads with a consumer and a decoder of its own, until it has seen the fields, which is usually at
  * the first record.  What it cannot read proves nothing: the replay will report why.
  */
+#include "base/pattern.h"
 #include "base/vec.h"
 #include "output/decode/sightings.h"
 #include "output/read_ahead.h"
@@ -80,7 +81,7 @@ static int add_log(struct path_check *c, const char *topic, int32_t partition, k
     return KRC_OK;
 }
 
-/* A member has only the names of its topics. */
+/* A member has only the names and patterns of its topics. */
 static int load_topics(struct path_check *c, krc_error *error)
 {
     const krc_replay_options *o = &c->out->options;
@@ -88,13 +89,32 @@ static int load_topics(struct path_check *c, krc_error *error)
     const char **topics = calloc(names + 1, sizeof *topics);
     if (topics == NULL)
         return krc_fail_nomem(error, names * sizeof *topics);
+    bool has_pattern = false;
     for (size_t i = 0; i < names; i++) {
         const char *topic = o->partition_count > 0 ? o->partitions[i].topic : o->topics[i];
+        has_pattern |= topic[0] == '^';
         if (topic[0] != '^' && (count == 0 || strcmp(topic, topics[count - 1]) != 0))
             topics[count++] = topic;
     }
     int rc = count > 0 ? krc_load_topics(c->scan.handle, topics, count, error) : KRC_OK;
     free(topics);
+    return rc >= 0 && has_pattern ? krc_load_topics(c->scan.handle, NULL, 0, error) : rc;
+}
+
+/* Returns 1 if a member would read the partition. */
+static int is_subscribed(const krc_replay_options *o, const struct krc_partition *p,
+                         krc_error *error)
+{
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < o->topic_count; i++) {
+        krc_pattern *pattern;
+        rc = strcmp(o->topics[i], p->topic) == 0;
+        if (o->topics[i][0] != '^' || p->is_internal)
+            continue;
+        KRC_TRY(krc_pattern_new(&pattern, o->topics[i], error));
+        rc = krc_pattern_match(pattern, p->topic, error);
+        krc_pattern_free(pattern);
+    }
     return rc;
 }
 
@@ -105,8 +125,11 @@ static int list_logs(struct path_check *c, krc_error *error)
     KRC_TRY(load_topics(c, error));
     for (size_t i = 0; i < o->partition_count; i++)
         KRC_TRY(add_log(c, o->partitions[i].topic, o->partitions[i].partition, error));
-    for (size_t i = 0; o->partition_count == 0 && krc_source_partition(c->scan.handle, i, &p); i++)
-        KRC_TRY(add_log(c, p.topic, p.partition, error));
+    for (size_t i = 0; o->partition_count == 0 && krc_source_partition(c->scan.handle, i, &p);
+         i++) {
+        int rc = o->join ? is_subscribed(o, &p, error) : 1;
+        KRC_TRY(rc == 1 ? add_log(c, p.topic, p.partition, error) : rc);
+    }
     return c->count > 0 ? krc_list_offsets(c->scan.handle, c->logs, c->count, error) : KRC_OK;
 }
 

@@ -155,18 +155,28 @@ int krc_text_begin(krc_text *text, krc *handle, const char *columns, krc_error *
            (text->selection != NULL ? KRC_TEXT_SELECTS : 0);
 }
 
+/* The few new records of a nightly job may all be without an optional field. */
+static bool has_continued(const krc *handle)
+{
+    for (const struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
+        if (a->resumes && a->tracker.stored.found)
+            return true;
+    return false;
+}
+
 void krc_text_report(const krc_text *text)
 {
+    enum krc_kind kind = has_continued(text->handle) ? KRC_KIND_REMARK : KRC_KIND_NOT_AS_ASKED;
     const struct krc_sightings *sightings = &text->columns.sightings;
     krc_error why;
     krc_field_decoder_report(text->decoder);
     if (text->selection != NULL && !krc_selection_mistakes_keys(text->selection) &&
         krc_selection_check(text->selection, &why) < 0)
-        krc_note_kind(text->handle, KRC_KIND_NOT_AS_ASKED, "", why.message);
+        krc_note_kind(text->handle, kind, "", why.message);
     KRC_EACH_PATH (path, krc_never_seen(sightings)) {
         snprintf(why.message, sizeof why.message, "no record has the column %.200s: %s",
                  text->finder.paths->list[path].text, krc_sightings_advice(sightings));
-        krc_note_kind(text->handle, KRC_KIND_NOT_AS_ASKED, "", why.message);
+        krc_note_kind(text->handle, kind, "", why.message);
     }
 }
 

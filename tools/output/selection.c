@@ -158,7 +158,7 @@ static bool is_plain_key(struct krc_bytes key)
 }
 
 static int add_paths(struct krc_selection *s, size_t count, const struct krc_field_decoder *decoder,
-                     krc_error *error)
+                     bool checks_paths, krc_error *error)
 {
     const char *whole_key = "key";
     s->key_path = -1;
@@ -171,7 +171,7 @@ static int add_paths(struct krc_selection *s, size_t count, const struct krc_fie
         if (term->kind != BY_CONDITION)
             continue;
         KRC_TRY(krc_condition_parse(&term->condition, term->bytes, &s->paths, error));
-        if (!krc_condition_expects_null(&term->condition))
+        if (checks_paths && !krc_condition_expects_null(&term->condition))
             s->expected |= KRC_PATH_BIT(term->condition.path);
     }
     return KRC_OK;
@@ -192,7 +192,7 @@ int krc_selection_new(struct krc_selection **selection, const struct krc_field_d
         return krc_fail_nomem(error, strlen(text));
     s->owner = *owner;
     KRC_TRY(parse(s, count, error));
-    return add_paths(s, count, decoder, error);
+    return add_paths(s, count, decoder, owner->config->checks_filter_paths, error);
 }
 
 void krc_selection_free(struct krc_selection *s)
@@ -442,7 +442,9 @@ int krc_selection_check(const struct krc_selection *s, krc_error *error)
                         "in --where key.id=42; krc read -J -c 1 shows a key");
     if (unseen == 0)
         return KRC_OK;
-    return krc_fail(error, KRC_E_INVALID, "no record has the path %.200s of --where: %s",
+    return krc_fail(error, KRC_E_INVALID,
+                    "no record has the path %.200s of --where: %s; if the path is right, add "
+                    "-X record.filter.check.paths=false",
                     s->paths.list[krc_first_path(unseen)].text,
                     krc_sightings_advice(&s->sightings));
 }

@@ -82,6 +82,13 @@ def test_a_backup_does_not_join_the_group(file, brokers, tmp_path):
     assert unread(brokers) == 14
 
 
+def test_a_member_by_pattern_refuses_a_misspelt_path(file, brokers, tmp_path):
+    brokers.tell("create json 1")
+    brokers.tell("produce json 0 0", TIME, "k", '{"id":1}')
+    replay = "replay", "-t^js", "-F", file, "--join", "-gg", "--to", tmp_path / "out"
+    assert "value.di" in command(*replay, "--where=value.di=1", status=2).stderr
+
+
 def test_a_file_does_not_turn_on_commits(file, brokers, tmp_path):
     add(file, "commit.to.group=true\n")
     command("replay", "-tt", "-F", file, "-gg", "--to", tmp_path / "out")

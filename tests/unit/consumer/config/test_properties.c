@@ -131,6 +131,7 @@ START_TEST(all_properties)
         {"reconnect.backoff.max.ms", "1000"},
         {"reconnect.backoff.ms", "50"},
         {"record.filter", ""},
+        {"record.filter.check.paths", "true"},
         {"request.timeout.ms", "30000"},
         {"retry.backoff.max.ms", "1000"},
         {"retry.backoff.ms", "100"},
