@@ -20,9 +20,9 @@ prunes() {
     old=$(sed 's/.*"maxTimestamp"://' "$dir/out" | awk -F, -v before="$before" '$1 < before' | wc -l)
     first=$(sed -n "$((old + 1))"'s/.*"firstOffset":\([0-9]*\).*/\1/p' "$dir/out")
     same "$*: some files are old" 1 $((old > 0))
-    run 0 prune "$dir/to" --before "@$before"
+    run 0 prune "$dir/to" --before "@$before" --not-compacted
     same "$*: a plan deletes nothing" "$count" "$(find "$dir"/to/txns* -type f | wc -l)"
-    run 0 prune "$dir/to" --before "@$before" --execute
+    run 0 prune "$dir/to" --before "@$before" --not-compacted --execute
     same "$*: files left" $((count - old)) "$(find "$dir"/to/txns* -type f | wc -l)"
     [ -d "$dir/to/_krc/commits" ] || same "$*: the rows of old files become one" $((count - old + 1)) \
         "$(sqlite3 "$dir/to/krc.db" 'SELECT count(*) FROM files')"

@@ -36,23 +36,42 @@ static bool may_be_compacted_unnoticed(const struct krc_partition_writer *w)
     return w->stored_policy < KRC_POLICY_COMPACT && policy_in_cluster(w) == KRC_POLICY_UNKNOWN;
 }
 
-/* Segments are written without decompressing them, so the search is limited. */
+/* A topic may be made compacted at any time, so a record without a key speaks only for the earlier ones. */
+static bool shows_no_compaction(const struct krc_key_search *keys)
+{
+    return keys->has_keyless && keys->keyed_after <= keys->keyed_before;
+}
+
+static void note_key(struct krc_key_search *keys, bool has_key)
+{
+    keys->has_keyless |= !has_key;
+    keys->keyed_before += has_key ? 0 : keys->keyed_after;
+    keys->keyed_after = has_key ? keys->keyed_after + 1 : 0;
+}
+
+/* Segments are written without decompressing them, so later batches are only sampled, and only to
+ * revoke a proof. */
+static bool is_sampled(struct krc_key_search *keys, size_t size)
+{
+    enum { FIRST_BYTES = 256 * 1024, ONE_IN = 16 };
+    bool is_early = keys->bytes < FIRST_BYTES;
+    keys->bytes += size;
+    return is_early || (shows_no_compaction(keys) && ++keys->later_batches % ONE_IN == 0);
+}
+
 void krc_writer_note_keys(struct krc_partition_writer *w, const struct krc_item *item)
 {
-    enum { KEY_SEARCH_BYTES_MAX = 256 * 1024 };
-    if (item->type != KRC_ITEM_RECORDS || w->has_keyless ||
-        w->key_search_bytes >= KEY_SEARCH_BYTES_MAX || w->run->output.kind.target == NULL ||
-        !may_be_compacted_unnoticed(w))
+    if (item->type != KRC_ITEM_RECORDS || w->run->output.kind.target == NULL ||
+        !may_be_compacted_unnoticed(w) || !is_sampled(&w->keys, item->batch.header.size))
         return;
     struct krc_buffer scratch = {0};
     struct krc_records records;
     krc_error ignored;
-    w->key_search_bytes += item->batch.header.size;
     if (krc_records_open(&records, item->batch.bytes, &item->batch.header,
                          w->tracker.source->codecs, (size_t)w->run->config->max_decompressed_bytes,
                          &scratch, &ignored) >= 0)
-        for (struct krc_record record; !w->has_keyless && krc_records_next(&records, &record);)
-            w->has_keyless = record.key.data == NULL;
+        for (struct krc_record record; krc_records_next(&records, &record);)
+            note_key(&w->keys, record.key.data != NULL);
     krc_buffer_free(&scratch);
 }
 
@@ -60,11 +79,10 @@ void krc_writer_note_keys(struct krc_partition_writer *w, const struct krc_item 
 static enum krc_stored_policy policy_of_records(const struct krc_partition_writer *w)
 {
     bool awaits_answer = w->policy.topic != NULL && w->policy.topic->cleanup == KRC_CLEANUP_UNKNOWN;
-    if (w->has_keyless)
+    if (shows_no_compaction(&w->keys))
         return KRC_POLICY_DELETE;
-    return w->stored_policy == KRC_POLICY_DELETE && w->key_search_bytes > 0 && !awaits_answer
-               ? KRC_POLICY_UNCONFIRMED
-               : KRC_POLICY_UNKNOWN;
+    /* Also without a stored policy, because a prune would otherwise trust another partition's. */
+    return w->keys.bytes > 0 && !awaits_answer ? KRC_POLICY_UNCONFIRMED : KRC_POLICY_UNKNOWN;
 }
 
 /* A backup saves the topic's settings, so it stores "delete" only in place of "compact". */
@@ -75,7 +93,7 @@ enum krc_stored_policy krc_writer_new_policy(const struct krc_partition_writer *
         return KRC_POLICY_UNKNOWN;
     enum krc_stored_policy policy =
         may_be_compacted_unnoticed(w) ? policy_of_records(w) : policy_in_cluster(w);
-    if (policy == KRC_POLICY_DELETE && is_first && w->run->config->supervisor != NULL)
+    if (policy < KRC_POLICY_COMPACT && is_first && w->run->config->supervisor != NULL)
         return KRC_POLICY_UNKNOWN;
     return policy != w->stored_policy ? policy : KRC_POLICY_UNKNOWN;
 }
@@ -94,12 +112,6 @@ bool krc_writer_policy_has_changed(const struct krc_partition_writer *w)
            krc_writer_new_policy(w) != KRC_POLICY_UNKNOWN;
 }
 
-static void forget_keys(struct krc_partition_writer *w)
-{
-    w->has_keyless = false;
-    w->key_search_bytes = 0;
-}
-
 /* Brokers log each denied request, so a refusal is kept longer. */
 void krc_writer_refresh_policy(struct krc_partition_writer *w, int64_t now_ms)
 {
@@ -112,14 +124,14 @@ void krc_writer_refresh_policy(struct krc_partition_writer *w, int64_t now_ms)
         (topic->cleanup == KRC_CLEANUP_REFUSED && age_ms < KRC_REFUSAL_KEPT_MS))
         return;
     if (krc_writer_new_policy(w) == KRC_POLICY_UNKNOWN) /* else a commit still needs that proof */
-        forget_keys(w);
+        w->keys = (struct krc_key_search){0};
     krc_query_drop(&w->policy);
     krc_query_ask(&w->client->cluster.queries, &w->policy);
 }
 
 void krc_writer_forget_policy(struct krc_partition_writer *w)
 {
-    forget_keys(w);
+    w->keys = (struct krc_key_search){0};
     w->stored_policy = KRC_POLICY_UNKNOWN;
     if (w->policy.topic == NULL || w->run->output.kind.target == NULL)
         return;
