@@ -329,19 +329,29 @@ static int leave(struct reading *r, krc_error *error)
 
 /* ---- From begin to end --------------------------------------------------------------------- */
 
+static bool more_may_come(const struct cmd_source *source)
+{
+    return source->follows || cmd_awaits_time(source);
+}
+
 /* Also reads topics and partitions that are created later, from their start. */
 static int follow(struct reading *r, krc_error *error)
 {
     const struct cmd_source *source = &r->options->source;
     const struct cmd_selection *selection = &source->selection;
     int64_t start = source->from.kind == CMD_STORED ? KRC_STORED : KRC_EARLIEST;
-    int64_t until = source->follows ? KRC_NO_END : KRC_UNTIL_TIME(source->until.number);
+    int64_t until = source->follows                    ? KRC_NO_END
+                    : source->until.kind == CMD_TIME   ? KRC_UNTIL_TIME(source->until.number)
+                    : source->until.kind == CMD_OFFSET ? source->until.number
+                                                       : KRC_PRESENT_END;
     for (size_t i = 0; i < selection->count; i++) {
         const char *topic = cmd_selected_topic(selection, i);
         int rc = KRC_OK;
+        if (!more_may_come(source) && topic[0] != '^')
+            continue;
         if (cmd_selects_all_of(selection, i))
             rc = krc_subscribe(r->krc, topic, start, until, error);
-        else if (topic[0] == '^')
+        else if (topic[0] == '^' && more_may_come(source))
             cmd_remark("partitions are named, so new topics that match \"%s\" will not be read",
                        topic);
         if (rc < 0)
@@ -360,6 +370,14 @@ static int join(struct reading *r, krc_error *error)
     int rc = krc_join(r->krc, topics, selection->count, error);
     free(topics);
     return rc;
+}
+
+/* Only a subscription notices that the cluster hides a stored topic from a pattern. */
+static bool may_hide_stored_topic(const struct reading *r)
+{
+    const struct cmd_source *source = &r->options->source;
+    return !r->is_group_store && source->from.kind == CMD_STORED && cmd_source_is_cluster(source) &&
+           cmd_has_pattern(&source->selection);
 }
 
 static int assign(struct reading *r, krc_error *error)
@@ -381,8 +399,8 @@ static int assign(struct reading *r, krc_error *error)
         if (rc == KRC_OK)
             rc = krc_partition_map_add(&r->indexes, part->topic, part->partition, i, error);
     }
-    bool more_may_come = source->follows || cmd_awaits_time(source);
-    return rc == KRC_OK && more_may_come ? follow(r, error) : rc;
+    return rc == KRC_OK && (more_may_come(source) || may_hide_stored_topic(r)) ? follow(r, error)
+                                                                               : rc;
 }
 
 static int begin_output(struct reading *r, krc_error *error)

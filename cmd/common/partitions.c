@@ -25,7 +25,8 @@ struct listing {
     struct krc_replay_partition *list;
     size_t count;
     bool failed;
-    bool is_window; /* records will be read from a time on */
+    bool is_window;  /* records will be read from a time on */
+    bool reads_rest; /* a named topic that the cluster lacks or denies does not stop the others */
 };
 
 bool cmd_is_selected(const struct cmd_source *source, const struct krc_partition *partition)
@@ -171,6 +172,23 @@ static bool may_come(const struct listing *listing, size_t i)
     return listing->source->follows && cmd_selected_topic(&listing->source->selection, i)[0] == '^';
 }
 
+static bool is_left_out(const struct listing *listing, size_t i)
+{
+    const char *topic = cmd_selected_topic(&listing->source->selection, i);
+    return listing->reads_rest && topic[0] != '^' && !cmd_knows_topic(&listing->known, topic);
+}
+
+static void report_left_out(struct listing *listing, size_t i)
+{
+    const char *topic = cmd_selected_topic(&listing->source->selection, i);
+    krc_error why;
+    listing->failed = true;
+    if (krc_load_topics(listing->handle, &topic, 1, &why) != KRC_E_REFUSED)
+        (void)cmd_missing_topic(&listing->known, topic, NULL, &why);
+    krc_tell(cmd_findings(), KRC_FOUND_END_NOT_REACHED, KRC_IN_TOPIC(topic),
+             "%s; krc continues with the other topics", why.message);
+}
+
 static void report_missing(struct listing *listing, size_t i)
 {
     const struct cmd_selection *selection = &listing->source->selection;
@@ -200,7 +218,7 @@ static int count_wanted(struct listing *listing, size_t *count, krc_error *error
     }
     for (size_t i = 0; i < selection->count; i++)
         if (!found[i] && !may_come(listing, i))
-            report_missing(listing, i);
+            (is_left_out(listing, i) ? report_left_out : report_missing)(listing, i);
     free(found);
     if (!listing->failed)
         cmd_each_named(selection, report_if_missing, listing);
@@ -246,6 +264,15 @@ static int name_missing(const struct listing *listing, krc_error *error)
     return KRC_E_NOT_FOUND;
 }
 
+static bool has_other_topics(const struct listing *listing)
+{
+    struct krc_partition partition;
+    size_t at = 0;
+    return listing->reads_rest && listing->source->selection.count > 1 &&
+           krc_load_topics(listing->handle, NULL, 0, NULL) >= 0 &&
+           cmd_next_partition(listing->source, listing->handle, &at, &partition);
+}
+
 static int load(struct listing *listing, size_t *count, krc_error *error)
 {
     const struct cmd_source *source = listing->source;
@@ -255,6 +282,9 @@ static int load(struct listing *listing, size_t *count, krc_error *error)
                                                                    : "the log directories have no",
                            .handle = listing->handle};
     int rc = load_topics(source, listing->handle, error);
+    if ((rc == KRC_E_NOT_FOUND || (rc < 0 && error->kind == KRC_KIND_TOPIC_DENIED)) &&
+        has_other_topics(listing))
+        rc = KRC_OK;
     if (rc == KRC_E_NOT_FOUND && cmd_source_is_cluster(source))
         return name_missing(listing, error);
     return rc == KRC_OK ? count_wanted(listing, count, error) : rc;
@@ -314,8 +344,9 @@ int cmd_list_partitions(const struct cmd_source *source, krc *handle,
 int cmd_list_window(const struct cmd_source *source, krc *handle,
                     struct krc_replay_partition **list, size_t *count, krc_error *error)
 {
-    return list_ranges((struct listing){source, handle, .is_window = source->from.kind == CMD_TIME},
-                       list, count, error);
+    struct listing listing = {source, handle, .is_window = source->from.kind == CMD_TIME,
+                              .reads_rest = cmd_source_is_cluster(source)};
+    return list_ranges(listing, list, count, error);
 }
 
 /* --until END means the present one. */

@@ -35,7 +35,8 @@ int cmd_list_partitions(const struct cmd_source *source, krc *handle,
 /* Makes --until @TIME wait for open transactions.  Returns a status of the command. */
 int cmd_configure_window(const struct cmd_source *source);
 
-/* Like cmd_list_partitions, but -o @TIME has the wait and the warnings of krc_list_window_starts. */
+/* Like cmd_list_partitions, but -o @TIME has the wait and the warnings of krc_list_window_starts,
+ * and a named topic that a cluster lacks or denies is an error only if no other one can be read. */
 int cmd_list_window(const struct cmd_source *source, krc *handle,
                     struct krc_replay_partition **list, size_t *count,
                     krc_error *error) KRC_MUST_USE;

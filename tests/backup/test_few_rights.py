@@ -4,8 +4,9 @@ import signal
 import time
 
 import pytest
+from logs import Record, write_log
 from processes import wait_until
-from scene import finish, krc, without_root
+from scene import finish, krc, start, without_root
 
 
 def status_of(s, *more):
@@ -230,3 +231,57 @@ def test_status_learns_of_a_repair_that_has_failed(s):
     s.source.tell("grant")
     s.repair("--execute", status=0)
     s.status()
+
+
+def count_new(s, *topics, status):
+    store = "--store", s.folder / "db"
+    return krc("read", "-qe", "-b", s.source.address, *store, *topics, status=status)
+
+
+def test_a_read_by_pattern_misses_a_stored_topic_that_is_denied(s):
+    count_new(s, "-t^[ab]$", status=0)
+    s.produce_everywhere()
+    s.source.tell("deny Describe b")
+    done = count_new(s, "-t^[ab]$", status=3)
+    assert len(done.stdout.splitlines()) == 4 and "now denies it" in done.stderr
+    s.source.tell("grant")
+    assert len(count_new(s, "-t^[ab]$", status=0).stdout.splitlines()) == 2
+    s.cluster.delete("b")
+    assert not count_new(s, "-t^[ab]$", status=0).stderr
+
+
+@pytest.mark.parametrize("cause", ["delete b", "deny Describe b"])
+def test_a_named_topic_that_is_gone_does_not_stop_the_others(s, cause):
+    s.source.tell(cause)
+    done = count_new(s, "-ta", "-tb", status=3)
+    assert len(done.stdout.splitlines()) == 4 and '"b"' in done.stderr
+    krc("replay", "-b", s.source.address, "--to", s.archive, "-ta", "-tb", status=3)
+    assert len(krc("read", "-d", s.archive).stdout.splitlines()) == 4
+    count_new(s, "-tb", "-tc", status=1)
+
+
+@pytest.mark.parametrize("command", ["read", "replay"])
+def test_a_follower_waits_for_one_topic_and_reads_the_other(s, command):
+    s.source.tell("deny Describe b")
+    to = "--follow", "--to", s.archive, "-Xcommit.max.delay.ms=100"
+    more = to if command == "replay" else ["-c6"]
+    words = "-b", s.source.address, "-ta", "-tb", "-Xmetadata.max.age.ms=200"
+    follower = start(command, *words, *more)
+    s.callback(follower.kill)
+    assert "continues with the other topics" in follower.stderr.readline()
+    s.source.tell("grant")
+    if command == "replay":
+        wait_until("the other topic", lambda: s.files("b-*"))
+        follower.terminate()
+    assert finish(follower).returncode == 3
+
+
+@pytest.mark.parametrize(
+    "partitions, status", [(["-kl"], 3), (["-", "k"], 3), (["---k"], 3), (["k-l", "-"], 0)]
+)
+def test_a_record_without_a_key_speaks_only_for_earlier_ones(tmp_path, partitions, status):
+    for partition, keys in enumerate(partitions):
+        records = [Record(b"v", key=None if key == "-" else key.encode()) for key in keys]
+        write_log(tmp_path / "logs", records, f"t-{partition}", per_batch=1)
+    krc("replay", "-d", tmp_path / "logs", "--to", tmp_path / "out", "--rotate", "1")
+    krc("prune", tmp_path / "out", "--before", "@now", status=status)
