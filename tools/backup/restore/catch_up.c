@@ -25,7 +25,8 @@ static const char *explain_difference(const struct comparison *c)
                "(then delete the topic, and begin again)";
     return c->mismatch.records == 0
                ? "a restore cannot append to records that are not from the backup"
-               : "another producer has written to the partition, or records were deleted";
+               : "another producer has written to the partition, records were deleted, or an "
+                 "earlier restore without a store has left out an open transaction";
 }
 
 static int fail_different(const struct comparison *c, const struct krc_restored *row)
