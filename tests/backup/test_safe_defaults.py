@@ -43,8 +43,8 @@ def test_an_unknown_policy_spares_the_topic(tmp_path: Path) -> None:
     assert count_records(archive, "t") <= 1
 
 
-def test_a_record_without_a_key_proves_the_policy(tmp_path: Path) -> None:
-    archive = replay_log(tmp_path, [b"k", b"l", None, b"m", b"n"])
+def test_a_newest_record_without_a_key_proves_the_policy(tmp_path: Path) -> None:
+    archive = replay_log(tmp_path, [b"k", b"l", b"m", b"n", None])
     assert not prune(archive)
     assert count_records(archive, "t") <= 1
 

@@ -38,13 +38,6 @@ struct krc_patient_ops {
     struct krc_source_ops own;
 };
 
-/* What the keys of recent records say about the topic's cleanup.policy, if no broker tells it. */
-struct krc_key_search {
-    size_t bytes, later_batches;
-    bool has_keyless;
-    int64_t keyed_before, keyed_after; /* the records with a key, around the last one without */
-};
-
 struct krc_partition_writer {
     size_t at; /* the writer's index in the job's list */
     struct krc_replay_run *run;
@@ -78,7 +71,8 @@ struct krc_partition_writer {
     struct krc_partition_query policy;
     /* The cleanup.policy that is stored for the current history. */
     enum krc_stored_policy stored_policy;
-    struct krc_key_search keys;
+    /* Whether records arrived while no broker told the policy, and the newest of them has no key. */
+    bool has_new_records, ends_without_key;
     struct krc_joined joined;
     struct krc_health *health; /* NULL: the replay does not follow */
     struct krc_patient_ops patient;

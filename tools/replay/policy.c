@@ -6,6 +6,7 @@
 #include "replay/policy.h"
 
 #include "consumer/driver/client.h"
+#include "consumer/source/cluster_source.h"
 
 enum { REFRESH_MS_MIN = 1000 };
 
@@ -36,42 +37,36 @@ static bool may_be_compacted_unnoticed(const struct krc_partition_writer *w)
     return w->stored_policy < KRC_POLICY_COMPACT && policy_in_cluster(w) == KRC_POLICY_UNKNOWN;
 }
 
-/* A topic may be made compacted at any time, so a record without a key speaks only for the earlier ones. */
-static bool shows_no_compaction(const struct krc_key_search *keys)
+/* Markers and aborted records may follow the last batch. */
+static bool may_be_last(const struct krc_partition_writer *w, const struct krc_batch_header *batch)
 {
-    return keys->has_keyless && keys->keyed_after <= keys->keyed_before;
+    enum { TAIL_OFFSETS = 100 };
+    struct krc_source *source = w->tracker.source;
+    int64_t until = w->client != NULL ? krc_cluster_source_of(source)->end : source->until;
+    struct krc_log_offsets log;
+    source->ops->log_offsets(source, &log);
+    int64_t end = until >= 0 ? krc_least(until, log.last_stable_offset) : log.last_stable_offset;
+    return batch->last_offset + TAIL_OFFSETS >= end;
 }
 
-static void note_key(struct krc_key_search *keys, bool has_key)
-{
-    keys->has_keyless |= !has_key;
-    keys->keyed_before += has_key ? 0 : keys->keyed_after;
-    keys->keyed_after = has_key ? keys->keyed_after + 1 : 0;
-}
-
-/* Segments are written without decompressing them, so later batches are only sampled, and only to
- * revoke a proof. */
-static bool is_sampled(struct krc_key_search *keys, size_t size)
-{
-    enum { FIRST_BYTES = 256 * 1024, ONE_IN = 16 };
-    bool is_early = keys->bytes < FIRST_BYTES;
-    keys->bytes += size;
-    return is_early || (shows_no_compaction(keys) && ++keys->later_batches % ONE_IN == 0);
-}
-
+/* A topic may be made compacted at any time, so only its newest record can show that it is not. */
 void krc_writer_note_keys(struct krc_partition_writer *w, const struct krc_item *item)
 {
     if (item->type != KRC_ITEM_RECORDS || w->run->output.kind.target == NULL ||
-        !may_be_compacted_unnoticed(w) || !is_sampled(&w->keys, item->batch.header.size))
+        !may_be_compacted_unnoticed(w))
+        return;
+    w->has_new_records = true;
+    if (!may_be_last(w, &item->batch.header))
         return;
     struct krc_buffer scratch = {0};
     struct krc_records records;
     krc_error ignored;
+    w->ends_without_key = false;
     if (krc_records_open(&records, item->batch.bytes, &item->batch.header,
                          w->tracker.source->codecs, (size_t)w->run->config->max_decompressed_bytes,
                          &scratch, &ignored) >= 0)
         for (struct krc_record record; krc_records_next(&records, &record);)
-            note_key(&w->keys, record.key.data != NULL);
+            w->ends_without_key = record.key.data == NULL;
     krc_buffer_free(&scratch);
 }
 
@@ -79,10 +74,11 @@ void krc_writer_note_keys(struct krc_partition_writer *w, const struct krc_item 
 static enum krc_stored_policy policy_of_records(const struct krc_partition_writer *w)
 {
     bool awaits_answer = w->policy.topic != NULL && w->policy.topic->cleanup == KRC_CLEANUP_UNKNOWN;
-    if (shows_no_compaction(&w->keys))
+    if (w->ends_without_key)
         return KRC_POLICY_DELETE;
-    /* Also without a stored policy, because a prune would otherwise trust another partition's. */
-    return w->keys.bytes > 0 && !awaits_answer ? KRC_POLICY_UNCONFIRMED : KRC_POLICY_UNKNOWN;
+    return w->stored_policy == KRC_POLICY_DELETE && w->has_new_records && !awaits_answer
+               ? KRC_POLICY_UNCONFIRMED
+               : KRC_POLICY_UNKNOWN;
 }
 
 /* A backup saves the topic's settings, so it stores "delete" only in place of "compact". */
@@ -93,7 +89,7 @@ enum krc_stored_policy krc_writer_new_policy(const struct krc_partition_writer *
         return KRC_POLICY_UNKNOWN;
     enum krc_stored_policy policy =
         may_be_compacted_unnoticed(w) ? policy_of_records(w) : policy_in_cluster(w);
-    if (policy < KRC_POLICY_COMPACT && is_first && w->run->config->supervisor != NULL)
+    if (policy == KRC_POLICY_DELETE && is_first && w->run->config->supervisor != NULL)
         return KRC_POLICY_UNKNOWN;
     return policy != w->stored_policy ? policy : KRC_POLICY_UNKNOWN;
 }
@@ -123,15 +119,13 @@ void krc_writer_refresh_policy(struct krc_partition_writer *w, int64_t now_ms)
     if (age_ms < krc_greatest(w->run->config->metadata_max_age_ms, REFRESH_MS_MIN) ||
         (topic->cleanup == KRC_CLEANUP_REFUSED && age_ms < KRC_REFUSAL_KEPT_MS))
         return;
-    if (krc_writer_new_policy(w) == KRC_POLICY_UNKNOWN) /* else a commit still needs that proof */
-        w->keys = (struct krc_key_search){0};
     krc_query_drop(&w->policy);
     krc_query_ask(&w->client->cluster.queries, &w->policy);
 }
 
 void krc_writer_forget_policy(struct krc_partition_writer *w)
 {
-    w->keys = (struct krc_key_search){0};
+    w->has_new_records = w->ends_without_key = false;
     w->stored_policy = KRC_POLICY_UNKNOWN;
     if (w->policy.topic == NULL || w->run->output.kind.target == NULL)
         return;

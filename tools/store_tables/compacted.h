@@ -9,7 +9,7 @@
 
 enum krc_stored_policy {
     KRC_POLICY_UNKNOWN,
-    /* A run wrote records for which nothing has confirmed "delete". */
+    /* It was "delete", but a later run wrote records for which nothing confirmed that. */
     KRC_POLICY_UNCONFIRMED,
     KRC_POLICY_DELETE,
     KRC_POLICY_COMPACT,

@@ -345,7 +345,7 @@ static bool shows_compaction(const struct named_histories *all,
 }
 
 /* A policy belongs to the whole topic, but an idle partition may have stored none, or an outdated
- * one.  So the safest one counts. */
+ * one.  So the safest one counts.  Another partition's "delete" does not, because it may be from before a change. */
 static enum krc_stored_policy stored_policy_of(const struct named_histories *all,
                                                const struct krc_manifest_history *h)
 {
@@ -360,8 +360,7 @@ static enum krc_stored_policy stored_policy_of(const struct named_histories *all
             continue;
         if (other->policy == KRC_POLICY_COMPACT)
             return KRC_POLICY_COMPACT;
-        if (other->policy == KRC_POLICY_UNCONFIRMED ||
-            (other->policy == KRC_POLICY_DELETE && policy == KRC_POLICY_UNKNOWN))
+        if (other->policy == KRC_POLICY_UNCONFIRMED)
             policy = other->policy;
     }
     return policy;
