@@ -152,6 +152,7 @@ static int replay_partitions(struct arguments *arguments, krc *handle, krc_error
 {
     struct krc_replay_partition *parts = NULL;
     size_t count = 0;
+    arguments->source.needs_all = arguments->with_groups; /* a point must have each topic */
     cmd_report_absent(&arguments->source, handle);
     int rc = cmd_list_window(&arguments->source, handle, &parts, &count, error);
     krc_swap_stats(handle, NULL); /* nobody looks after its connections from now on */

@@ -183,10 +183,10 @@ static void report_left_out(struct listing *listing, size_t i)
     const char *topic = cmd_selected_topic(&listing->source->selection, i);
     krc_error why;
     listing->failed = true;
-    if (krc_load_topics(listing->handle, &topic, 1, &why) != KRC_E_REFUSED)
-        (void)cmd_missing_topic(&listing->known, topic, NULL, &why);
+    (void)cmd_missing_topic(&listing->known, topic, NULL, &why);
     krc_tell(cmd_findings(), KRC_FOUND_END_NOT_REACHED, KRC_IN_TOPIC(topic),
-             "%s; krc continues with the other topics", why.message);
+             "%s; if it exists, grant Read on it; krc continues with the other topics",
+             why.message);
 }
 
 static void report_missing(struct listing *listing, size_t i)
@@ -344,8 +344,12 @@ int cmd_list_partitions(const struct cmd_source *source, krc *handle,
 int cmd_list_window(const struct cmd_source *source, krc *handle,
                     struct krc_replay_partition **list, size_t *count, krc_error *error)
 {
+    /* A follower reads a topic that appears from its beginning, which another start would contradict. */
+    bool has_own_start =
+        source->from.kind > CMD_EARLIEST && (source->follows || cmd_awaits_time(source));
     struct listing listing = {source, handle, .is_window = source->from.kind == CMD_TIME,
-                              .reads_rest = cmd_source_is_cluster(source)};
+                              .reads_rest = cmd_source_is_cluster(source) && !source->needs_all &&
+                                            !has_own_start};
     return list_ranges(listing, list, count, error);
 }
 

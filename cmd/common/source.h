@@ -29,6 +29,7 @@ struct cmd_source {
     bool follows;      /* read a cluster past its current end offsets */
     bool any_topic;    /* -t may be absent */
     bool may_be_empty; /* accept a cluster without topics */
+    bool needs_all;    /* a missing topic stops the others too */
     /* The command reads only log directories, and refuses a cluster. */
     bool only_folders;
     enum cmd_auto_commit auto_commit;

@@ -258,6 +258,9 @@ def test_a_named_topic_that_is_gone_does_not_stop_the_others(s, cause):
     krc("replay", "-b", s.source.address, "--to", s.archive, "-ta", "-tb", status=3)
     assert len(krc("read", "-d", s.archive).stdout.splitlines()) == 4
     count_new(s, "-tb", "-tc", status=1)
+    krc("read", "-b", s.source.address, "-ta", "-tb", "-o", "end", status=1)
+    point = "--to", s.folder / "points", "--format", "segment", "--with-groups"
+    krc("replay", "-b", s.source.address, "-ta", "-tb", *point, status=1)
 
 
 @pytest.mark.parametrize("command", ["read", "replay"])
@@ -277,9 +280,9 @@ def test_a_follower_waits_for_one_topic_and_reads_the_other(s, command):
 
 
 @pytest.mark.parametrize(
-    "partitions, status", [(["-kl"], 3), (["-", "k"], 3), (["---k"], 3), (["k-l", "-"], 0)]
+    "partitions, status", [(["kl-m"], 3), (["--", "kl"], 3), (["-" * 500 + "k"], 3), (["k" * 500 + "-", "--"], 0)]
 )
-def test_a_record_without_a_key_speaks_only_for_earlier_ones(tmp_path, partitions, status):
+def test_only_the_newest_record_shows_that_a_topic_is_not_compacted(tmp_path, partitions, status):
     for partition, keys in enumerate(partitions):
         records = [Record(b"v", key=None if key == "-" else key.encode()) for key in keys]
         write_log(tmp_path / "logs", records, f"t-{partition}", per_batch=1)
