@@ -1,6 +1,7 @@
 /*
  * Which offsets a commit covers, how it finds the targets of seeks, and what it records.
  */
+#include "consumer/source/cluster_source.h"
 #include "tests/unit/consumer/bare.h"
 
 static struct krc_commit_job job;
@@ -57,6 +58,11 @@ FAKE(int, krc_client_finish, struct krc_client *c, int64_t deadline_ms, const ch
      krc_error *why)
 {
     return step(why, "wait %d", (int)(deadline_ms - now_ms));
+}
+
+FAKE(void, krc_cluster_source_continue, struct krc_source *source)
+{
+    step(NULL, "deliver");
 }
 
 static void begin(void)
@@ -126,6 +132,114 @@ START_TEST(a_chosen_position_is_stored_only_while_it_is_valid_and_reached)
     struct krc_choice choice = krc_committable(a, KRC_COMMIT_POSITIONS);
     ck_assert_int_eq(choice.mark.offset, _i == 0 ? 20 : -1);
     ck_assert(choice.is_tentative == (_i == 0));
+}
+END_TEST
+
+/* krc has chosen offset 20 for a partition that has resumed, and nothing unfinished precedes it. */
+static void choose_position(void)
+{
+    handle.commits.timer.tick = tick;
+    a->start = KRC_STORED;
+    a->resumes = true;
+    a->chosen = (struct krc_chosen_position){.mark.offset = 20,
+                                             .opening = a->opening,
+                                             .seek_generation = a->tracker.offsets.seek_generation};
+    finished = 20;
+}
+
+static bool stores_position(void)
+{
+    return krc_committable(a, KRC_COMMIT_POSITIONS).mark.offset == 20;
+}
+
+START_TEST(a_chosen_start_needs_no_finished_work_but_an_opened_partition)
+{
+    use_store();
+    choose_position();
+    ck_assert(stores_position() && rules.keeps_start && rules.keeps_passed);
+    a->opening = a->chosen.opening = 0;
+    ck_assert(!stores_position());
+}
+END_TEST
+
+START_TEST(finished_work_is_committed_rather_than_a_chosen_position)
+{
+    use_store();
+    choose_position();
+    finished = a->chosen.mark.offset = 0;
+    struct krc_choice choice = krc_committable(a, KRC_COMMIT_ACKNOWLEDGED);
+    ck_assert(choice.mark.offset == 0 && !choice.is_tentative);
+}
+END_TEST
+
+START_TEST(a_position_includes_uncommitted_work_only_if_krc_may_commit_that_work)
+{
+    use_store();
+    choose_position();
+    a->work.progress = KRC_PROGRESS_SINCE_SEEK;
+    ck_assert(stores_position());
+    a->finishes++;
+    ck_assert(!stores_position());
+    a->chosen.is_step = true; /* no batch precedes it */
+    ck_assert(stores_position());
+    a->chosen.is_step = false;
+    config.auto_commit = true;
+    ck_assert(stores_position());
+    config.auto_commit = false;
+    join_group();
+    ck_assert(stores_position());
+    config.reset_policy = KRC_RESET_LATEST;
+    config.asks_group = config.commits_manually = true;
+    ck_assert(krc_stores_positions(&handle) && !stores_position());
+    config.commits_manually = false;
+    handle.commits.staging = (void *)&handle;
+    ck_assert(krc_stores_positions(&handle) && !stores_position());
+}
+END_TEST
+
+START_TEST(a_polling_program_that_commits_for_itself_stores_only_the_first_step)
+{
+    static char member_id[] = "m";
+    choose_position();
+    a->chosen.is_step = true;
+    ck_assert(!stores_position()); /* it may only be looking */
+    if (_i == 0)
+        handle.member_id = member_id;
+    else
+        handle.commits.timer.finishing = KRC_FINISHING_KNOWN;
+    ck_assert(stores_position());
+    config.commits_manually = true;
+    ck_assert(!stores_position());
+    config.commits_manually = a->chosen.is_step = false;
+    ck_assert(!stores_position());
+}
+END_TEST
+
+START_TEST(a_reader_that_commits_for_itself_stores_the_step_once_it_has_got_the_loss)
+{
+    static const struct krc_reader_hooks hooks;
+    handle.reader.hooks = &hooks;
+    handle.commits.timer.finishing = KRC_FINISHING_KNOWN;
+    join_group();
+    choose_position();
+    a->chosen.is_step = true;
+    ck_assert(!stores_position());
+    a->chosen.is_returned = true;
+    ck_assert(stores_position());
+}
+END_TEST
+
+START_TEST(only_an_open_partition_that_waits_for_its_start_is_continued)
+{
+    DOES(krc_release_start(a), "");
+    ck_assert(a->chosen.start == KRC_START_FREE);
+    a->chosen.start = KRC_START_DUE;
+    DOES(krc_release_start(a), "deliver");
+    DOES(krc_release_start(a), "");
+    a->chosen.start = KRC_START_STORING;
+    a->state = KRC_ASSIGNED_DONE;
+    DOES(krc_release_start(a), "");
+    ck_assert(a->chosen.start == KRC_START_TRIED);
 }
 END_TEST
 
@@ -245,6 +359,29 @@ START_TEST(a_late_result_does_not_apply_to_a_newer_position)
 }
 END_TEST
 
+START_TEST(a_renewal_that_has_only_begun_leaves_a_partition_idle)
+{
+    job.scope = KRC_COMMIT_RENEWAL;
+    RETURNS(krc_commit_job_add(&job, (struct krc_chosen_offset){.assigned = a}, &error), KRC_OK,
+            "");
+    ck_assert(!a->was_committed);
+}
+END_TEST
+
+START_TEST(only_a_commit_of_finished_work_covers_that_work)
+{
+    finished = 5;
+    a->finishes++;
+    RETURNS(choose(KRC_COMMIT_ACKNOWLEDGED), 1, "");
+    RETURNS(krc_record_commit(job.offsets, KRC_COMMIT_NAMED, &error), KRC_OK, "named");
+    RETURNS(krc_record_commit(job.offsets, KRC_COMMIT_POSITIONS, &error), KRC_OK,
+            "chosen; committed 5");
+    ck_assert(krc_has_uncommitted_work(a));
+    RETURNS(krc_record_commit(job.offsets, KRC_COMMIT_ALL, &error), KRC_OK, "chosen; committed 5");
+    ck_assert(!krc_has_uncommitted_work(a));
+}
+END_TEST
+
 START_TEST(only_an_unknown_target_in_an_existing_partition_is_looked_up)
 {
     lookups_left = 9;
@@ -279,6 +416,13 @@ int main(void)
 {
     TCase *tc = begin_tests("commit: choosing", begin, end);
     tcase_add_test(tc, only_a_reader_that_resumes_commits_more_than_its_work);
+    tcase_add_test(tc, a_chosen_start_needs_no_finished_work_but_an_opened_partition);
+    tcase_add_test(tc, finished_work_is_committed_rather_than_a_chosen_position);
+    tcase_add_test(tc, a_position_includes_uncommitted_work_only_if_krc_may_commit_that_work);
+    tcase_add_loop_test(tc, a_polling_program_that_commits_for_itself_stores_only_the_first_step, 0,
+                        2);
+    tcase_add_test(tc, a_reader_that_commits_for_itself_stores_the_step_once_it_has_got_the_loss);
+    tcase_add_test(tc, only_an_open_partition_that_waits_for_its_start_is_continued);
     tcase_add_test(tc, reading_records_commits_unasked_only_where_it_resumes);
     tcase_add_loop_test(tc, a_chosen_position_is_stored_only_while_it_is_valid_and_reached, 0, 9);
     tcase_add_loop_test(tc, a_timed_commit_stops_before_an_untold_loss, 0, 2);
@@ -288,6 +432,8 @@ int main(void)
     tcase_add_test(tc, markers_are_passed_only_right_after_finished_work);
     tcase_add_test(tc, a_group_gets_no_offset_of_a_topic_that_is_gone);
     tcase_add_loop_test(tc, a_late_result_does_not_apply_to_a_newer_position, 0, 2);
+    tcase_add_test(tc, a_renewal_that_has_only_begun_leaves_a_partition_idle);
+    tcase_add_test(tc, only_a_commit_of_finished_work_covers_that_work);
     tcase_add_test(tc, only_an_unknown_target_in_an_existing_partition_is_looked_up);
     tcase_add_loop_test(tc, a_target_is_awaited_where_that_is_possible, 0, 2);
     return end_tests("commit: choosing", tc);

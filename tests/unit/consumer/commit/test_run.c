@@ -29,7 +29,7 @@ FAKE(void, krc_wake_embedded, krc *h)
 
 FAKE(int, krc_choose_offsets, krc *h, struct krc_commit_job *job, krc_error *why)
 {
-    ck_assert(!krc_is_named(job->scope));
+    ck_assert(!krc_is_named(job->scope) && !krc_is_upkeep(job->scope));
     job->count = chosen;
     return KRC_OK;
 }
@@ -452,6 +452,79 @@ START_TEST(a_waiting_call_also_runs_the_commit_of_a_callback)
 }
 END_TEST
 
+/* ---- Positions and renewals ------------------------------------------------------------------ */
+
+static void begin_upkeep(enum krc_commit_scope scope, enum krc_commit_state state)
+{
+    struct krc_commit_job *job;
+    RETURNS(krc_commit_job_new(&handle, scope, NULL, NULL, &job, &error), KRC_OK, "");
+    job->count = 1;
+    RETURNS(krc_commit_job_begin(&handle, job, &error), KRC_OK, "send");
+    job->state = state;
+}
+
+START_TEST(upkeep_fails_quietly_and_a_renewal_is_not_counted)
+{
+    begin_upkeep(_i == 0 ? KRC_COMMIT_RENEWAL : KRC_COMMIT_POSITIONS, KRC_JOB_SENDING);
+    is_answered = true;
+    fail_at("answer", KRC_E_REFUSED);
+    DOES(advance(), "answer");
+    ck_assert(stats.values[KRC_STAT_GROUP_FAILURES] == _i && !handle.commits.has_committed);
+}
+END_TEST
+
+START_TEST(the_first_commit_makes_a_renewal_due)
+{
+    RETURNS(commit(), KRC_OK, "send; wait; answer");
+    ck_assert(handle.commits.has_committed && handle.commits.is_renewal_due);
+    handle.commits.is_renewal_due = false;
+    RETURNS(commit(), KRC_OK, "send; wait; answer");
+    ck_assert(!handle.commits.is_renewal_due);
+}
+END_TEST
+
+START_TEST(only_upkeep_is_postponed_and_then_it_is_due_again)
+{
+    DOES(krc_postpone_upkeep(&handle), "");
+    begin_upkeep(_i == 0 ? KRC_COMMIT_RENEWAL : KRC_COMMIT_POSITIONS, KRC_JOB_SENDING);
+    DOES(krc_postpone_upkeep(&handle), "");
+    ck_assert(m->sender == NULL && handle.commits.is_renewal_due == (_i == 0) &&
+              handle.commits.are_positions_due == (_i == 1));
+    RETURNS(commit_timed(), KRC_OK, "send");
+    DOES(krc_postpone_upkeep(&handle), "");
+    RETURNS(krc_await_commits(&handle, &error), KRC_OK, "wait; answer");
+}
+END_TEST
+
+START_TEST(nobody_waits_for_a_renewal_that_has_sent_nothing)
+{
+    begin_upkeep(KRC_COMMIT_RENEWAL, KRC_JOB_CHECKING);
+    RETURNS(krc_await_commits(&handle, &error), KRC_OK, "");
+    ck_assert(handle.commits.is_renewal_due);
+    begin_upkeep(KRC_COMMIT_RENEWAL, KRC_JOB_SENDING);
+    RETURNS(krc_await_commits(&handle, &error), KRC_OK, "wait; answer");
+    begin_upkeep(KRC_COMMIT_POSITIONS, KRC_JOB_CHECKING);
+    RETURNS(krc_await_commits(&handle, &error), KRC_OK, "wait; answer");
+}
+END_TEST
+
+START_TEST(upkeep_is_awaited_once_it_is_sent_and_where_that_is_possible)
+{
+    bool *cannot_wait = _i == 0 ? &handle.is_embedded : &handle.in_callback;
+    RETURNS(krc_await_upkeep(&handle, &error), KRC_OK, "");
+    begin_upkeep(KRC_COMMIT_POSITIONS, KRC_JOB_CHECKING);
+    RETURNS(krc_await_upkeep(&handle, &error), KRC_OK, "");
+    m->sender->state = KRC_JOB_SENDING;
+    *cannot_wait = true;
+    RETURNS(krc_await_upkeep(&handle, &error), KRC_OK, "");
+    *cannot_wait = false;
+    RETURNS(krc_await_upkeep(&handle, &error), KRC_OK, "wait; answer");
+    RETURNS(commit_timed(), KRC_OK, "send");
+    RETURNS(krc_await_upkeep(&handle, &error), KRC_OK, "");
+    DOES(krc_commits_close(&handle), "");
+}
+END_TEST
+
 /* ---- Copies to the group --------------------------------------------------------------------- */
 
 START_TEST(a_copy_is_sent_when_it_is_due)
@@ -500,6 +573,7 @@ START_TEST(no_transaction_waits_for_a_copy)
             "write; written; read back; wait; answer; copied; copy; send; wait; answer; copied");
     is_in_transaction = true;
     copy_due_ms = 0;
+    client.call_ends_ms = INT64_MAX;
     DOES(krc_commits_close(&handle), "copy; send");
     is_answered = true;
     RETURNS(krc_commits_linger(&handle), false, "");
@@ -540,6 +614,11 @@ int main(void)
     tcase_add_test(tc, closing_abandons_commits_to_the_group);
     tcase_add_test(tc, a_callback_may_commit_or_poll);
     tcase_add_test(tc, a_waiting_call_also_runs_the_commit_of_a_callback);
+    tcase_add_loop_test(tc, upkeep_fails_quietly_and_a_renewal_is_not_counted, 0, 2);
+    tcase_add_test(tc, the_first_commit_makes_a_renewal_due);
+    tcase_add_loop_test(tc, only_upkeep_is_postponed_and_then_it_is_due_again, 0, 2);
+    tcase_add_test(tc, nobody_waits_for_a_renewal_that_has_sent_nothing);
+    tcase_add_loop_test(tc, upkeep_is_awaited_once_it_is_sent_and_where_that_is_possible, 0, 2);
     tcase_add_test(tc, a_copy_is_sent_when_it_is_due);
     tcase_add_test(tc, a_failed_copy_does_not_fail_the_commit);
     tcase_add_test(tc, no_transaction_waits_for_a_copy);

@@ -226,6 +226,76 @@ START_TEST(a_tentative_offset_is_dropped_in_any_doubt)
 }
 END_TEST
 
+/* Returns whether a tentative offset is sent if the group has `offset`. */
+static bool replaces(int64_t offset)
+{
+    RETURNS(begin_sending("0?"), KRC_OK, "");
+    ck_assert(checks[0]->metadata == NULL && group_has(0, offset) >= 0);
+    steps[0] = '\0';
+    return job.count == 1;
+}
+
+START_TEST(after_a_truncation_the_last_commit_or_the_loaded_offset_is_still_our_own)
+{
+    ck_assert(!replaces(0));
+    a->tracker.stored = (struct krc_start){.found = true, .offset = 3};
+    ck_assert(replaces(3) && !replaces(4));
+    a->last_commit = 0;
+    ck_assert(replaces(0) && !replaces(3));
+}
+END_TEST
+
+START_TEST(beside_a_producer_only_the_step_before_the_first_batch_is_sent)
+{
+    static char member_id[] = "m";
+    handle.member_id = member_id;
+    ck_assert(!replaces(-1));
+    a->chosen.is_step = true;
+    ck_assert(replaces(-1));
+    a->work.has_delivered = true;
+    ck_assert(!replaces(-1));
+}
+END_TEST
+
+static void give_metadata(int partition)
+{
+    *checks[partition]->metadata = strdup("ab");
+    checks[partition]->metadata_len = 2;
+}
+
+START_TEST(a_renewal_sends_back_once_what_the_group_has)
+{
+    RETURNS(begin_sending("0"), KRC_OK, "send t-0");
+    ck_assert(!sent->once);
+    a->was_committed = false;
+    job.scope = KRC_COMMIT_RENEWAL;
+    RETURNS(begin_sending("0?1?2?"), KRC_OK, "");
+    ck_assert(!krc_send_covers(a));
+    give_metadata(0);
+    give_metadata(2);
+    checks[0]->found_epoch = 4;
+    RETURNS(group_has(0, 0), 0, "");
+    RETURNS(group_has(1, 0), 0, "");
+    RETURNS(group_has(2, -1), 0, "send t-0; send t-1");
+    const struct krc_commit_entry *e = sent->entries;
+    ck_assert(sent->once && e[0].offset == 0 && e[0].epoch == 4 && e[1].metadata.data == NULL);
+    ck_assert(krc_bytes_compare(e[0].metadata, krc_bytes_of("ab")) == 0);
+    ck_assert(!parts[0].was_committed && parts[2].was_committed);
+    RETURNS(answer(KRC_OK), 1, "");
+    ck_assert(parts[0].was_committed && parts[1].was_committed);
+}
+END_TEST
+
+START_TEST(a_renewal_never_drops_the_metadata)
+{
+    job.scope = KRC_COMMIT_RENEWAL;
+    RETURNS(begin_sending("0?"), KRC_OK, "");
+    give_metadata(0);
+    fail_at("text", 0);
+    RETURNS(group_has(0, 7), KRC_E_NOMEM, "");
+}
+END_TEST
+
 START_TEST(a_revocation_during_the_check_fences_a_member)
 {
     RETURNS(begin_sending("0?1"), KRC_OK, "");
@@ -272,6 +342,8 @@ START_TEST(only_accepted_offsets_count_as_committed)
     RETURNS(refuse_first(KRC_E_REFUSED, true, false), KRC_E_REFUSED, "record 1");
     RETURNS(refuse_first(KRC_E_REFUSED, false, true), KRC_E_REFUSED, "");
     RETURNS(refuse_first(KRC_E_FENCED, true, true), KRC_E_FENCED, "");
+    job.scope = KRC_COMMIT_POSITIONS; /* nobody has asked for it */
+    RETURNS(refuse_first(KRC_E_REFUSED, true, true), 1, "record 1");
 }
 END_TEST
 
@@ -284,6 +356,10 @@ int main(void)
     tcase_add_test(tc, only_a_manual_commit_before_the_first_generation_is_unfenced);
     tcase_add_loop_test(tc, a_tentative_offset_does_not_overwrite_another_clients, 0, 2);
     tcase_add_test(tc, a_tentative_offset_is_dropped_in_any_doubt);
+    tcase_add_test(tc, after_a_truncation_the_last_commit_or_the_loaded_offset_is_still_our_own);
+    tcase_add_test(tc, beside_a_producer_only_the_step_before_the_first_batch_is_sent);
+    tcase_add_test(tc, a_renewal_sends_back_once_what_the_group_has);
+    tcase_add_test(tc, a_renewal_never_drops_the_metadata);
     tcase_add_test(tc, a_revocation_during_the_check_fences_a_member);
     tcase_add_test(tc, a_copy_that_rewinds_the_group_gets_one_warning);
     tcase_add_test(tc, only_accepted_offsets_count_as_committed);

@@ -10,7 +10,7 @@ static struct krc_commit_job timed = {.scope = KRC_COMMIT_ACKNOWLEDGED}, asked;
 static struct krc_delivery delivery, *holder;
 static struct krc_choice choice = {.mark.offset = -1};
 static bool is_held, is_overdue;
-static int watches, collections, renewals, position_stores, last_acknowledgements;
+static int watches, collections, renewals, position_stores, last_acknowledgements, passes, tellings;
 
 FAKE_VALUE(int64_t, krc_loop_now_ms, now_ms)
 
@@ -66,6 +66,29 @@ FAKE(void, krc_close_renewal, krc *h)
 FAKE(void, krc_store_positions, krc *h)
 {
     position_stores++;
+}
+
+FAKE(void, krc_keep_passed_offsets, krc *h)
+{
+    passes++;
+}
+
+FAKE(void, krc_positions_tick, krc *h)
+{
+    h->commits.are_positions_due = false;
+    h->commits.positions_retry_ms = 0;
+    step(NULL, "positions");
+}
+
+FAKE(void, krc_renewal_tick, krc *h, int64_t time_ms)
+{
+    h->commits.is_renewal_due = false;
+    step(NULL, "renew");
+}
+
+FAKE(void, krc_tell_urgent, krc *h)
+{
+    tellings++;
 }
 
 static void advance(krc *h)
@@ -211,6 +234,10 @@ START_TEST(closing_makes_the_last_automatic_commit)
     ck_assert(client.call_ends_ms == now_ms + 5000 && position_stores == 2);
     fail_at("await", KRC_E_TIMEOUT);
     close_with("await; note");
+    SAYS(note.message, "to wait longer, commit first");
+    fail_at("commit", KRC_E_REFUSED);
+    close_with("await; commit; note");
+    SAYS(note.message, "commit has failed");
     handle.is_embedded = true;
     close_with("");
     use_store();
@@ -337,6 +364,30 @@ START_TEST(a_database_or_a_file_expects_commits_once_resumed_reading_has_deliver
         DOES(handle.commits.timer.close(&handle), "");
     handle.reader.is_manual_by_file = true;
     SAYS(closing_note(), _i == 0 ? "attached database" : "a properties file");
+}
+END_TEST
+
+START_TEST(leaving_warns_only_a_reader_because_it_commits_for_a_polling_member)
+{
+    never_commit();
+    a->resumes = a->work.has_delivered = true;
+    DOES(krc_note_no_commit(&handle, true), "");
+    use_reader();
+    DOES(krc_note_no_commit(&handle, true), "note");
+    SAYS(note.message, "krc_leave does not");
+}
+END_TEST
+
+START_TEST(a_database_without_commits_gets_a_warning_even_with_a_producer)
+{
+    static char member_id[] = "m";
+    never_commit();
+    use_reader();
+    handle.is_attached = a->resumes = a->work.has_delivered = true;
+    handle.member_id = member_id;
+    RETURNS(krc_refuse_never_committing(&handle, NULL), KRC_OK, "");
+    DOES(krc_note_no_commit(&handle, false), "note");
+    SAYS(note.message, "attached database");
 }
 END_TEST
 
@@ -476,6 +527,57 @@ START_TEST(a_commit_between_polls_is_no_poll)
 }
 END_TEST
 
+/* Like poll_after, but the timer watches even if it has just done so. */
+static int watch_after(int64_t ms)
+{
+    handle.commits.timer.watch_ms = 0;
+    return poll_after(ms);
+}
+
+START_TEST(positions_are_retried_with_an_alarm)
+{
+    config.auto_commit = false;
+    handle.commits.positions_retry_ms = now_ms + 2000;
+    RETURNS(watch_after(1999), 1000, "");
+    DOES(watch_after(1), "positions");
+    RETURNS(watch_after(0), INT32_MAX, "");
+}
+END_TEST
+
+START_TEST(the_hourly_renewal_needs_no_alarm)
+{
+    config.auto_commit = false;
+    handle.commits.renew_all_ms = now_ms + 2000;
+    RETURNS(watch_after(1999), INT32_MAX, "");
+    RETURNS(watch_after(1), INT32_MAX, "renew");
+}
+END_TEST
+
+START_TEST(markers_are_passed_once_a_minute_and_when_closing)
+{
+    config.auto_commit = false;
+    DOES(watch_after(0), "");
+    DOES(watch_after(59999), "");
+    ck_assert(passes == 0);
+    DOES(watch_after(1), "");
+    ck_assert(passes == 1);
+    close_with("");
+    ck_assert(passes == 2);
+}
+END_TEST
+
+START_TEST(closing_passes_losses_only_if_the_program_has_taken_them_all)
+{
+    krc_commit_timer_start(&handle);
+    handle.untaken.count = 1;
+    close_with("");
+    ck_assert(tellings == 0);
+    handle.untaken.count = 0;
+    close_with("");
+    ck_assert(tellings == 1);
+}
+END_TEST
+
 int main(void)
 {
     TCase *tc = begin_tests("commit: the timer", begin, NULL);
@@ -491,6 +593,8 @@ int main(void)
     tcase_add_test(tc, only_a_member_with_no_other_way_to_commit_is_warned);
     tcase_add_loop_test(tc, a_database_or_a_file_expects_commits_once_resumed_reading_has_delivered,
                         0, 2);
+    tcase_add_test(tc, leaving_warns_only_a_reader_because_it_commits_for_a_polling_member);
+    tcase_add_test(tc, a_database_without_commits_gets_a_warning_even_with_a_producer);
     tcase_add_test(tc, a_reader_whose_file_prevents_commits_gets_one_error_instead);
     tcase_add_loop_test(tc, vain_commits_get_a_warning_after_a_while_if_a_batch_is_released, 0, 3);
     tcase_add_loop_test(tc, closing_warns_of_vain_commits_unless_a_record_was_finished, 0, 2);
@@ -499,5 +603,9 @@ int main(void)
     tcase_add_test(tc, a_running_timer_can_be_switched_unless_offsets_are_staged);
     tcase_add_test(tc, an_acknowledgement_catches_up_where_no_callback_can_run);
     tcase_add_test(tc, a_commit_between_polls_is_no_poll);
+    tcase_add_test(tc, positions_are_retried_with_an_alarm);
+    tcase_add_test(tc, the_hourly_renewal_needs_no_alarm);
+    tcase_add_test(tc, markers_are_passed_once_a_minute_and_when_closing);
+    tcase_add_test(tc, closing_passes_losses_only_if_the_program_has_taken_them_all);
     return end_tests("commit: the timer", tc);
 }

@@ -10,7 +10,7 @@
 
 static struct krc_commit_job job;
 static struct krc_stored stored = {.offset = -1};
-static bool has_second_file, shows_durable;
+static bool has_second_file, shows_durable, is_in_transaction = true;
 
 FAKE_VALUE(int64_t, krc_now_ms, now_ms)
 
@@ -104,6 +104,12 @@ FAKE(int, krc_store_add_reset, struct krc_store *store, const char *group, const
     return step(why, "reset %d", (int)row->to);
 }
 
+FAKE(int, krc_store_put_partition_count, struct krc_store *store, const char *group,
+     const char *topic, int32_t count, krc_error *why)
+{
+    return step(why, "%s has %d", topic, (int)count);
+}
+
 FAKE(int, krc_store_find_second_file, struct krc_store *store, char *name, size_t size,
      krc_error *why)
 {
@@ -118,7 +124,7 @@ FAKE(bool, krc_store_shows_durable, const struct krc_store *store)
 
 FAKE(bool, krc_store_in_transaction, const struct krc_store *store)
 {
-    return true;
+    return is_in_transaction;
 }
 
 FAKE(bool, krc_store_is_borrowed, const struct krc_store *store)
@@ -296,6 +302,107 @@ START_TEST(a_second_file_is_refused)
 }
 END_TEST
 
+/* ---- The numbers of partitions --------------------------------------------------------------- */
+
+static void count_partitions(int32_t first, int32_t second, int32_t third)
+{
+    parts[0].next = &parts[1];
+    parts[1].next = &parts[2];
+    parts[0].count_to_record = first;
+    parts[1].count_to_record = second;
+    parts[2].count_to_record = third;
+    handle.has_counts_to_record = true;
+    handle.recorded.topic = &t.topic;
+}
+
+START_TEST(the_lowest_count_of_each_topic_is_recorded_once)
+{
+    count_partitions(3, 3, -1);
+    RETURNS(commit(1), KRC_OK, "begin; put 5; t has 3; commit");
+    ck_assert(!handle.has_counts_to_record && handle.recorded.topic == NULL);
+    ck_assert(parts[0].count_to_record == -1 && parts[1].count_to_record == -1);
+    count_partitions(3, 0, 2);
+    RETURNS(commit(1), KRC_OK, "begin; put 5; t has 3; t has 0; commit");
+    parts[1].place.topic = "u";
+    count_partitions(1, 2, -1);
+    RETURNS(commit(1), KRC_OK, "begin; put 5; t has 1; u has 2; commit");
+}
+END_TEST
+
+START_TEST(a_count_that_was_looked_up_stays_valid_until_one_is_recorded)
+{
+    handle.recorded.topic = &t.topic;
+    RETURNS(commit(1), KRC_OK, PUT);
+    ck_assert(handle.recorded.topic == &t.topic);
+}
+END_TEST
+
+START_TEST(without_offsets_counts_need_an_untimed_commit_and_a_stored_offset)
+{
+    enum krc_commit_scope untimed = _i == 0 ? KRC_COMMIT_ALL : KRC_COMMIT_POSITIONS;
+    count_partitions(3, 3, -1);
+    job.scope = untimed;
+    RETURNS(commit(0), KRC_OK, "");
+    parts[1].stored.found = true;
+    job.scope = KRC_COMMIT_ACKNOWLEDGED;
+    RETURNS(commit(0), KRC_OK, "");
+    job.scope = untimed;
+    RETURNS(commit(0), KRC_OK, "begin; t has 3; commit");
+    count_partitions(3, 3, -1);
+    job.scope = KRC_COMMIT_ACKNOWLEDGED;
+    RETURNS(commit(1), KRC_OK, "begin; put 5; t has 3; commit");
+}
+END_TEST
+
+/* ---- Transactions that SQLite has rolled back ------------------------------------------------ */
+
+START_TEST(no_offset_is_stored_without_its_results)
+{
+    handle.is_attached = true;
+    handle.rollbacks.results = KRC_RESULTS_IN_DOUBT;
+    RETURNS(commit(1), KRC_OK, PUT);
+    handle.rollbacks.results = KRC_RESULTS_UNDONE;
+    RETURNS(commit(1), KRC_E_STATE, "");
+    handle.rollbacks.results = KRC_RESULTS_IN_DOUBT;
+    is_in_transaction = false;
+    RETURNS(commit(1), KRC_E_STATE, "");
+    SAYS(job.result.message, "call krc_rollback");
+    ck_assert(handle.rollbacks.results == KRC_RESULTS_UNDONE);
+    is_in_transaction = true; /* it is too late for a new one */
+    RETURNS(commit(1), KRC_E_STATE, "");
+}
+END_TEST
+
+static void judge_rollbacks(krc *h)
+{
+    if (strstr(steps, "roll back") != NULL)
+        h->rollbacks.results = KRC_RESULTS_UNDONE;
+    step(NULL, "judge");
+}
+
+START_TEST(a_rollback_of_krcs_own_transaction_undoes_no_results)
+{
+    handle.is_attached = true;
+    handle.rollbacks.judge = judge_rollbacks;
+    RETURNS(commit(1), KRC_OK, "judge; " PUT);
+    is_in_transaction = false;
+    fail_at("put", KRC_E_IO);
+    RETURNS(commit(1), KRC_E_IO, "judge; begin; put 5; roll back; judge");
+    ck_assert(handle.rollbacks.results == KRC_RESULTS_INTACT);
+}
+END_TEST
+
+START_TEST(a_reader_polls_after_a_commit_to_an_attached_database)
+{
+    handle.reader.poll_ms = INT64_MAX;
+    RETURNS(commit(1), KRC_OK, PUT);
+    ck_assert(handle.reader.poll_ms == INT64_MAX);
+    handle.is_attached = true;
+    RETURNS(commit(1), KRC_OK, PUT);
+    ck_assert(handle.reader.poll_ms == 0);
+}
+END_TEST
+
 int main(void)
 {
     TCase *tc = begin_tests("commit: writing", begin_bare, end);
@@ -308,5 +415,12 @@ int main(void)
     tcase_add_test(tc, rows_after_a_seek_are_later_than_all_before_it);
     tcase_add_test(tc, only_a_durable_row_makes_a_seek_final);
     tcase_add_test(tc, a_second_file_is_refused);
+    tcase_add_test(tc, the_lowest_count_of_each_topic_is_recorded_once);
+    tcase_add_test(tc, a_count_that_was_looked_up_stays_valid_until_one_is_recorded);
+    tcase_add_loop_test(tc, without_offsets_counts_need_an_untimed_commit_and_a_stored_offset, 0,
+                        2);
+    tcase_add_test(tc, no_offset_is_stored_without_its_results);
+    tcase_add_test(tc, a_rollback_of_krcs_own_transaction_undoes_no_results);
+    tcase_add_test(tc, a_reader_polls_after_a_commit_to_an_attached_database);
     return end_tests("commit: writing", tc);
 }
