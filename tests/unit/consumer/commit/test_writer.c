@@ -9,6 +9,7 @@
 #define PUT "begin; put 5; commit"
 
 static struct krc_commit_job job;
+static struct krc_chosen_offset written = {parts, .mark.offset = 5};
 static struct krc_stored stored = {.offset = -1};
 static bool has_second_file, shows_durable, is_in_transaction = true;
 
@@ -145,9 +146,8 @@ FAKE(int, krc_record_commit, const struct krc_chosen_offset *chosen, enum krc_co
 
 static int begin_write(size_t count, enum krc_commit_manner manner)
 {
-    static struct krc_chosen_offset chosen = {parts, .mark.offset = 5};
     krc_write_free(&job);
-    job = (struct krc_commit_job){.scope = job.scope, .offsets = &chosen, .count = count};
+    job = (struct krc_commit_job){.scope = job.scope, .offsets = &written, .count = count};
     handle.commits.machine.writer = NULL;
     return krc_write_begin(&handle, &job, manner);
 }
@@ -226,6 +226,19 @@ START_TEST(epochs_are_written_if_they_have_changed)
     RETURNS(commit_epochs((struct krc_epochs){{0}, {2}, 1, .end = 4}), KRC_OK,
             "begin; put 5; 2@0; -1@4; commit");
     RETURNS(commit_epochs((struct krc_epochs){0}), KRC_OK, "begin; put 5; no epochs; commit");
+}
+END_TEST
+
+START_TEST(the_longest_list_of_epochs_is_not_written_twice)
+{
+    struct krc_epochs epochs = {.count = KRC_EPOCHS_MAX, .end = KRC_EPOCHS_MAX};
+    for (int i = 0; i < KRC_EPOCHS_MAX; i++)
+        epochs.first[i] = epochs.epoch[i] = i;
+    written.mark.offset = 99;
+    ck_assert(commit_epochs(epochs) == KRC_OK);
+    SAYS(steps, "15@15; -1@16; commit");
+    steps[0] = '\0';
+    RETURNS(commit(1), KRC_OK, "begin; put 99; commit");
 }
 END_TEST
 
@@ -410,6 +423,7 @@ int main(void)
     tcase_add_test(tc, a_failed_write_changes_no_partition);
     tcase_add_test(tc, the_first_rows_claim_the_cluster);
     tcase_add_test(tc, epochs_are_written_if_they_have_changed);
+    tcase_add_test(tc, the_longest_list_of_epochs_is_not_written_twice);
     tcase_add_test(tc, a_reset_during_a_write_is_left_for_the_next_one);
     tcase_add_test(tc, only_a_position_that_was_read_is_settled);
     tcase_add_test(tc, rows_after_a_seek_are_later_than_all_before_it);
