@@ -169,7 +169,10 @@ source="-b $b" called='the cluster has'
 for command in 'read -e' topics txns 'offsets list' 'offsets lag -g g' 'offsets export -g g' \
     'offsets reset -g g --to-latest' "replay --to $dir/none"; do
     missing 'topic "odrers"; the nearest is "orders"' -t odrers
-    missing 'topic "nope"' -t t -t nope
+    case $command in
+    read* | replay*) missing 'topic "nope"' -t nope -t none ;; # they would read a topic that exists
+    *) missing 'topic "nope"' -t t -t nope ;;
+    esac
     case $command in offsets*) continue ;; esac
     missing 'topics that match "^nope" (internal ones match with -X exclude.internal.topics=false)' \
         -t '^nope'

@@ -157,7 +157,7 @@ for manifest in . _krc/commits; do
         grow $until --format segment --rotate 2KiB
     done
     cp -r "$to" "$dir/copy"
-    run 0 prune "$to" --before @now --execute
+    run 0 prune "$to" --before @now --not-compacted --execute
     cp -r "$to/." "$dir/copy"
     sums "$dir/copy" >"$dir/sums"
     for command in read verify; do
@@ -174,6 +174,6 @@ done
 two_days '' --rotate 2KiB
 file=$(find "$to" -name 'txns*' | sort | head -n 1)
 damage "$file" 100
-run 0 prune "$to" --before @now --execute
+run 0 prune "$to" --before @now --not-compacted --execute
 said 'a prune names the file that it keeps' "$file is kept"
 same 'and keeps it' "$file" "$(ls "$file")"

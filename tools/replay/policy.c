@@ -70,12 +70,17 @@ void krc_writer_note_keys(struct krc_partition_writer *w, const struct krc_item 
     krc_buffer_free(&scratch);
 }
 
+static bool is_at_end(const struct krc_partition_writer *w)
+{
+    return w->is_caught_up || w->tracker.offsets.state == KRC_ENDED;
+}
+
 /* What the records say if no broker tells. */
 static enum krc_stored_policy policy_of_records(const struct krc_partition_writer *w)
 {
     bool awaits_answer = w->policy.topic != NULL && w->policy.topic->cleanup == KRC_CLEANUP_UNKNOWN;
     if (w->ends_without_key)
-        return KRC_POLICY_DELETE;
+        return is_at_end(w) ? KRC_POLICY_DELETE : KRC_POLICY_UNKNOWN;
     return w->stored_policy == KRC_POLICY_DELETE && w->has_new_records && !awaits_answer
                ? KRC_POLICY_UNCONFIRMED
                : KRC_POLICY_UNKNOWN;
@@ -103,8 +108,7 @@ void krc_writer_policy_committed(struct krc_partition_writer *w, enum krc_stored
 /* Only the log's end confirms a stored position.  A group decides only commits that move one. */
 bool krc_writer_policy_has_changed(const struct krc_partition_writer *w)
 {
-    return (w->is_caught_up || w->tracker.offsets.state == KRC_ENDED) &&
-           (!w->run->output.options.join || w->run->output.journals != NULL) &&
+    return is_at_end(w) && (!w->run->output.options.join || w->run->output.journals != NULL) &&
            krc_writer_new_policy(w) != KRC_POLICY_UNKNOWN;
 }
 
