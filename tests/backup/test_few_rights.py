@@ -280,9 +280,9 @@ def test_a_follower_waits_for_one_topic_and_reads_the_other(s, command):
 
 
 @pytest.mark.parametrize(
-    "partitions, status", [(["kl-m"], 3), (["--", "kl"], 3), (["-" * 500 + "k"], 3), (["k" * 500 + "-", "--"], 0)]
+    "partitions, status", [(["kl-"], 3), (["--", "kl"], 3), (["-" * 500 + "k"], 3), (["-" * 500, "--"], 0)]
 )
-def test_only_the_newest_record_shows_that_a_topic_is_not_compacted(tmp_path, partitions, status):
+def test_only_partitions_without_any_key_are_pruned_without_a_policy(tmp_path, partitions, status):
     for partition, keys in enumerate(partitions):
         records = [Record(b"v", key=None if key == "-" else key.encode()) for key in keys]
         write_log(tmp_path / "logs", records, f"t-{partition}", per_batch=1)

@@ -43,10 +43,19 @@ def test_an_unknown_policy_spares_the_topic(tmp_path: Path) -> None:
     assert count_records(archive, "t") <= 1
 
 
-def test_a_newest_record_without_a_key_proves_the_policy(tmp_path: Path) -> None:
-    archive = replay_log(tmp_path, [b"k", b"l", b"m", b"n", None])
+def test_records_without_keys_need_no_policy(tmp_path: Path) -> None:
+    replay_log(tmp_path, [None] * 2)
+    archive = replay_log(tmp_path, [None] * 5)
     assert not prune(archive)
     assert count_records(archive, "t") <= 1
+
+
+@pytest.mark.parametrize("keys", [[b"k", b"l", None, None], [None, None, b"k", None]])
+def test_a_key_in_any_run_needs_a_policy(tmp_path: Path, keys: list[bytes | None]) -> None:
+    for count in range(2, 5):
+        archive = replay_log(tmp_path, keys[:count])
+    prune(archive, status=3)
+    assert count_records(archive, "t") == 4
 
 
 @pytest.mark.parametrize("has_journals", [False, True])

@@ -71,8 +71,9 @@ struct krc_partition_writer {
     struct krc_partition_query policy;
     /* The cleanup.policy that is stored for the current history. */
     enum krc_stored_policy stored_policy;
-    /* Whether records arrived while no broker told the policy, and the newest of them has no key. */
-    bool has_new_records, ends_without_key;
+    /* Whether records arrived while no broker told the policy, and whether any such record of the
+     * history may have a key. */
+    bool has_new_records, may_have_keys;
     struct krc_joined joined;
     struct krc_health *health; /* NULL: the replay does not follow */
     struct krc_patient_ops patient;

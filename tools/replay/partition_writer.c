@@ -296,6 +296,7 @@ static void on_event(void *arg, const struct krc_event *event,
 static int write_item(struct krc_partition_writer *writer, struct krc_item *item, krc_error *error)
 {
     int64_t filtered = writer->sink.filtered;
+    krc_writer_note_keys(writer, item);
     if (writer->health == NULL) /* else its source has done that */
         writer->rc = KRC_AWAY(writer->client,
                               krc_save_schemas(writer->run->schema_saver, writer->place.topic, item,
@@ -304,7 +305,6 @@ static int write_item(struct krc_partition_writer *writer, struct krc_item *item
         writer->rc = KRC_AWAY(writer->client, krc_sink_write(&writer->sink, item, &writer->why));
     if (writer->anchor != NULL)
         krc_writer_note_anchor(writer, item);
-    krc_writer_note_keys(writer, item);
     if (writer->run->options->max_records > 0)
         writer->run->records_left += writer->sink.filtered - filtered;
     if (writer->rc < 0 && writer->run->decoder != NULL)

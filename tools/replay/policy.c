@@ -6,7 +6,6 @@
 #include "replay/policy.h"
 
 #include "consumer/driver/client.h"
-#include "consumer/source/cluster_source.h"
 
 enum { REFRESH_MS_MIN = 1000 };
 
@@ -18,6 +17,7 @@ int krc_writer_load_policy(struct krc_partition_writer *w, krc_error *error)
     int policy = krc_store_load_policy(w->run->output.db, &key, error);
     KRC_TRY(policy);
     w->stored_policy = (enum krc_stored_policy)policy;
+    w->may_have_keys = policy != KRC_POLICY_DELETE && w->history.base.delivered > 0;
     return KRC_OK;
 }
 
@@ -37,53 +37,28 @@ static bool may_be_compacted_unnoticed(const struct krc_partition_writer *w)
     return w->stored_policy < KRC_POLICY_COMPACT && policy_in_cluster(w) == KRC_POLICY_UNKNOWN;
 }
 
-/* Markers and aborted records may follow the last batch. */
-static bool may_be_last(const struct krc_partition_writer *w, const struct krc_batch_header *batch)
-{
-    enum { TAIL_OFFSETS = 100 };
-    struct krc_source *source = w->tracker.source;
-    int64_t until = w->client != NULL ? krc_cluster_source_of(source)->end : source->until;
-    struct krc_log_offsets log;
-    source->ops->log_offsets(source, &log);
-    int64_t end = until >= 0 ? krc_least(until, log.last_stable_offset) : log.last_stable_offset;
-    return batch->last_offset + TAIL_OFFSETS >= end;
-}
-
-/* A topic may be made compacted at any time, so only its newest record can show that it is not. */
+/* A topic may be made compacted at any time, so a record without a key proves nothing about the others. */
 void krc_writer_note_keys(struct krc_partition_writer *w, const struct krc_item *item)
 {
     if (item->type != KRC_ITEM_RECORDS || w->run->output.kind.target == NULL ||
         !may_be_compacted_unnoticed(w))
         return;
+    struct krc_records rest = item->records;
     w->has_new_records = true;
-    if (!may_be_last(w, &item->batch.header))
-        return;
-    struct krc_buffer scratch = {0};
-    struct krc_records records;
-    krc_error ignored;
-    w->ends_without_key = false;
-    if (krc_records_open(&records, item->batch.bytes, &item->batch.header,
-                         w->tracker.source->codecs, (size_t)w->run->config->max_decompressed_bytes,
-                         &scratch, &ignored) >= 0)
-        for (struct krc_record record; krc_records_next(&records, &record);)
-            w->ends_without_key = record.key.data == NULL;
-    krc_buffer_free(&scratch);
+    for (struct krc_record record; !w->may_have_keys && krc_records_next(&rest, &record);)
+        w->may_have_keys = record.key.data != NULL;
 }
 
-static bool is_at_end(const struct krc_partition_writer *w)
-{
-    return w->is_caught_up || w->tracker.offsets.state == KRC_ENDED;
-}
-
-/* What the records say if no broker tells. */
+/* If no broker tells: without keys, a prune cannot delete a key's only value, whatever the policy is. */
 static enum krc_stored_policy policy_of_records(const struct krc_partition_writer *w)
 {
     bool awaits_answer = w->policy.topic != NULL && w->policy.topic->cleanup == KRC_CLEANUP_UNKNOWN;
-    if (w->ends_without_key)
-        return is_at_end(w) ? KRC_POLICY_DELETE : KRC_POLICY_UNKNOWN;
-    return w->stored_policy == KRC_POLICY_DELETE && w->has_new_records && !awaits_answer
-               ? KRC_POLICY_UNCONFIRMED
-               : KRC_POLICY_UNKNOWN;
+    if (!w->has_new_records)
+        return KRC_POLICY_UNKNOWN;
+    if (!w->may_have_keys)
+        return KRC_POLICY_DELETE;
+    return w->stored_policy == KRC_POLICY_DELETE && !awaits_answer ? KRC_POLICY_UNCONFIRMED
+                                                                   : KRC_POLICY_UNKNOWN;
 }
 
 /* A backup saves the topic's settings, so it stores "delete" only in place of "compact". */
@@ -108,7 +83,8 @@ void krc_writer_policy_committed(struct krc_partition_writer *w, enum krc_stored
 /* Only the log's end confirms a stored position.  A group decides only commits that move one. */
 bool krc_writer_policy_has_changed(const struct krc_partition_writer *w)
 {
-    return is_at_end(w) && (!w->run->output.options.join || w->run->output.journals != NULL) &&
+    return (w->is_caught_up || w->tracker.offsets.state == KRC_ENDED) &&
+           (!w->run->output.options.join || w->run->output.journals != NULL) &&
            krc_writer_new_policy(w) != KRC_POLICY_UNKNOWN;
 }
 
@@ -129,7 +105,7 @@ void krc_writer_refresh_policy(struct krc_partition_writer *w, int64_t now_ms)
 
 void krc_writer_forget_policy(struct krc_partition_writer *w)
 {
-    w->has_new_records = w->ends_without_key = false;
+    w->has_new_records = w->may_have_keys = false;
     w->stored_policy = KRC_POLICY_UNKNOWN;
     if (w->policy.topic == NULL || w->run->output.kind.target == NULL)
         return;

@@ -13,7 +13,7 @@
  */
 int krc_writer_load_policy(struct krc_partition_writer *writer, krc_error *error) KRC_MUST_USE;
 
-/* Call it for each item that is written.  A record without a key proves the policy "delete". */
+/* Call it before each item is written.  A history without any key counts as "delete". */
 void krc_writer_note_keys(struct krc_partition_writer *writer, const struct krc_item *item);
 
 /* Makes a follower ask the broker again, every metadata.max.age.ms. */

@@ -345,7 +345,7 @@ static bool shows_compaction(const struct named_histories *all,
 }
 
 /* A policy belongs to the whole topic, but an idle partition may have stored none, or an outdated
- * one.  So the safest one counts.  Another partition's "delete" does not, because it may be from before a change. */
+ * one.  So the safest one counts.  Another partition's "delete" may only mean that it has no keys. */
 static enum krc_stored_policy stored_policy_of(const struct named_histories *all,
                                                const struct krc_manifest_history *h)
 {
