@@ -71,10 +71,24 @@ FAKE(int32_t, krc_topic_live_partitions, const struct krc_topic *topic)
     return partitions_per_topic;
 }
 
+static bool opens_when_going_back;
+
 FAKE(int, krc_assigned_go_back, struct krc_assigned_partition *assigned, int64_t offset,
      krc_error *why)
 {
+    if (opens_when_going_back) {
+        assigned->state = KRC_ASSIGNED_OPEN;
+        assigned->tracker.offsets.seek_generation++;
+        assigned->tracker.offsets.committed = -1;
+    }
     return step(why, "back %d@%d", (int)assigned->place.partition, (int)offset);
+}
+
+FAKE(int, krc_tracker_committed, struct krc_tracker *tracker, uint32_t seek_generation,
+     int64_t offset, krc_error *why)
+{
+    ck_assert(seek_generation == tracker->offsets.seek_generation);
+    return step(why, "committed %d", (int)offset);
 }
 
 FAKE(int, krc_assigned_reopen, struct krc_assigned_partition *assigned, krc_error *why)
@@ -121,7 +135,7 @@ static void set_up(void)
     config.api_timeout_ms = 100;
     allocations = 0;
     gone_partition = -1;
-    is_metadata_slow = shows_doubts = false;
+    is_metadata_slow = shows_doubts = opens_when_going_back = false;
     is_judged = true;
     topic_t.id = (struct krc_uuid){0};
     for (int i = 0; i < 2; i++) {
@@ -289,6 +303,14 @@ START_TEST(doubts_are_recorded_once_and_then_awaited)
 }
 END_TEST
 
+START_TEST(the_end_of_a_directory_is_not_doubted)
+{
+    shows_doubts = true;
+    handle.client = NULL;
+    RETURNS(krc_judge_catching_up(&handle), true, "judge");
+}
+END_TEST
+
 START_TEST(an_empty_assignment_must_outlast_a_heartbeat)
 {
     join(0);
@@ -370,6 +392,17 @@ START_TEST(only_partitions_with_a_source_in_a_cluster_need_a_query)
 }
 END_TEST
 
+START_TEST(a_directory_needs_no_new_metadata)
+{
+    handle.client = NULL;
+    parts[0].state = parts[1].state = KRC_ASSIGNED_DONE;
+    for (int round = 0; round < 2; round++) {
+        RETURNS(begin(), KRC_OK, "");
+        RETURNS(has_caught_up(NULL), true, "");
+    }
+}
+END_TEST
+
 START_TEST(the_end_of_the_query_counts_instead_of_an_old_one)
 {
     begin_at(0);
@@ -442,6 +475,49 @@ START_TEST(a_failed_query_may_leave_records_out)
 }
 END_TEST
 
+static void use_rack(void)
+{
+    static char rack[] = "a";
+    config.client_rack = rack;
+}
+
+/* A follower has shown the end 5 of a partition that was opened after the beginning. */
+START_TEST(with_a_rack_the_leaders_are_asked_once_for_their_ends)
+{
+    enum { ANSWERED, REFUSED };
+    use_rack();
+    parts[0].state = KRC_ASSIGNED_WAITING;
+    begin_at(5);
+    parts[0].state = KRC_ASSIGNED_OPEN;
+    RETURNS(has_caught_up_at(5), false, "ask 0@5 all");
+    RETURNS(has_caught_up_at(5), false, "");
+    answer(_i == REFUSED ? KRC_E_REFUSED : KRC_OK, 8);
+    if (_i == ANSWERED) {
+        set_end(0, 8);
+        RETURNS(has_caught_up_at(5), false, "");
+    }
+    RETURNS(has_caught_up_at(_i == REFUSED ? 5 : 8), true,
+            _i == REFUSED ? "note; drop 0" : "drop 0");
+}
+END_TEST
+
+START_TEST(only_an_end_that_no_leader_has_given_needs_that_request)
+{
+    enum { ALL_ASKED, ENDED, OPENED_LATER };
+    use_rack();
+    begin_at(5);
+    answer(KRC_OK, 5);
+    if (_i != ALL_ASKED) {
+        parts[0].next = &parts[1];
+        handle.assigned_count = 2;
+    }
+    parts[1].state = _i == ENDED ? KRC_ASSIGNED_DONE : KRC_ASSIGNED_OPEN;
+    RETURNS(has_caught_up_at(5), _i != OPENED_LATER,
+            _i == OPENED_LATER ? "drop 0; ask 0@5 all; ask 1@0 all" : "drop 0");
+    krc_end_catching_up(&handle);
+}
+END_TEST
+
 START_TEST(a_member_waits_for_the_rebalance_after_an_added_partition)
 {
     enum { NEW_EPOCH, ALL_OWNED, TIMED_OUT, NOT_GROWN };
@@ -492,6 +568,20 @@ START_TEST(only_a_refused_partition_of_a_cluster_is_tried_again)
 }
 END_TEST
 
+/* Another client may have committed since, so the position must not be sent again. */
+START_TEST(a_committed_position_stays_committed_when_it_is_tried_again)
+{
+    enum { COMMITTED, UNCOMMITTED, NOT_OPENED };
+    opens_when_going_back = _i != NOT_OPENED;
+    parts[0].state = KRC_ASSIGNED_DONE;
+    parts[0].failure = KRC_E_REFUSED;
+    parts[0].tracker.offsets.position = 5;
+    parts[0].tracker.offsets.committed = _i == UNCOMMITTED ? 4 : 5;
+    RETURNS(krc_retry_refused(&handle, &error), KRC_OK,
+            _i == COMMITTED ? "back 0@5; committed 5" : "back 0@5");
+}
+END_TEST
+
 START_TEST(a_refusal_is_old_news_only_where_it_was_tried_again)
 {
     enum { SAME, OTHER_ERROR, NO_PARTITION, OPEN, LATER };
@@ -523,7 +613,9 @@ START_TEST(other_responses_do_not_extend_the_wait_for_an_end)
     RETURNS(has_caught_up(&batches[0]), false, "");
     RETURNS(has_caught_up_after(0, 1), true, "note; drop 0");
     ck_assert(handle.reader.catching_up.has_succeeded);
+    ck_assert(handle.reader.catching_up.has_timed_out); /* so krc_read tries no commit */
     RETURNS(begin(), KRC_OK, "ask 0@5 all");
+    ck_assert(!handle.reader.catching_up.has_timed_out);
     RETURNS(has_caught_up_after(1000, 0), false, "");
     krc_end_catching_up(&handle);
 }
@@ -629,5 +721,10 @@ int main(void)
     tcase_add_loop_test(tc, a_position_that_is_being_checked_has_not_caught_up, 0, 3);
     tcase_add_loop_test(tc, each_response_extends_the_wait_for_records, 0, 4);
     tcase_add_loop_test(tc, a_first_load_outlasts_silent_brokers, 0, 5);
+    tcase_add_test(tc, the_end_of_a_directory_is_not_doubted);
+    tcase_add_test(tc, a_directory_needs_no_new_metadata);
+    tcase_add_loop_test(tc, with_a_rack_the_leaders_are_asked_once_for_their_ends, 0, 2);
+    tcase_add_loop_test(tc, only_an_end_that_no_leader_has_given_needs_that_request, 0, 3);
+    tcase_add_loop_test(tc, a_committed_position_stays_committed_when_it_is_tried_again, 0, 3);
     return end_tests("consumer/read/catch_up", tc);
 }

@@ -253,6 +253,82 @@ START_TEST(a_late_acknowledgement_is_an_error_only_where_krc_commits_by_itself)
 }
 END_TEST
 
+/* Partition 0 has finished the record at offset 4, and the program has acknowledged only below 3. */
+static void acknowledge_late(void)
+{
+    config.auto_commit = false;
+    parts[0].reading.last_offset = 4;
+    parts[0].tracker.offsets.position = 5;
+    ck_assert(is_late(3));
+}
+
+static void acknowledge_below(int64_t next_offset)
+{
+    ck_assert_int_eq(krc_check_ack(&parts[0], next_offset, NULL), KRC_OK);
+}
+
+START_TEST(a_program_with_a_queue_must_empty_it_before_a_commit)
+{
+    enum { WITHOUT_BATCH, WITH_OTHER_IN_HAND };
+    acknowledge_late();
+    if (_i == WITH_OTHER_IN_HAND) {
+        open_batch(0, 5);
+        reader->batch = &batches[1];
+    }
+    reader->offset = 0; /* it says nothing about partition 0 */
+    RETURNS(acknowledge(KRC_WITH_LAST_RECORD), KRC_E_STATE, "");
+    SAYS(error.message, "t-0 is acknowledged only below offset 3");
+    acknowledge_below(5);
+    reader->offset = 9;
+    RETURNS(acknowledge(KRC_WITH_LAST_RECORD), KRC_OK, _i == WITHOUT_BATCH ? "" : "ack 0@5!");
+}
+END_TEST
+
+START_TEST(the_record_in_hand_counts_as_queued)
+{
+    acknowledge_late();
+    hold(6);
+    acknowledge_below(6);
+    RETURNS(acknowledge(KRC_WITH_LAST_RECORD), KRC_E_STATE, "");
+    acknowledge_below(7);
+    RETURNS(acknowledge(KRC_WITH_LAST_RECORD), KRC_OK, "ack 0@7!");
+}
+END_TEST
+
+START_TEST(a_queue_is_checked_only_for_the_commit_of_a_program_without_a_flush)
+{
+    acknowledge_late();
+    RETURNS(acknowledge(KRC_WITHOUT_LAST_RECORD), KRC_OK, "");
+    krc_set_flush(&handle, flush_output, NULL);
+    RETURNS(acknowledge(KRC_WITH_LAST_RECORD), KRC_OK, "");
+}
+END_TEST
+
+START_TEST(a_seek_forgets_the_acknowledgements_before_it)
+{
+    acknowledge_late();
+    krc_give_up_before_seek(&parts[0]);
+    hold(0);
+    RETURNS(acknowledge(KRC_WITH_LAST_RECORD), KRC_OK, "ack 0@1!");
+    hold(2);
+    ck_assert(is_late(0));
+    RETURNS(acknowledge(KRC_WITH_LAST_RECORD), KRC_E_STATE, "");
+    SAYS(error.message, "only below offset 0,");
+}
+END_TEST
+
+/* Closing must then not acknowledge the records that the function has never flushed. */
+START_TEST(only_null_in_place_of_a_function_counts_as_a_removed_flush)
+{
+    krc_set_flush(&handle, NULL, NULL);
+    krc_set_flush(&handle, flush_output, NULL);
+    krc_set_flush(&handle, flush_output, &handle);
+    ck_assert(!reader->has_removed_flush);
+    krc_set_flush(&handle, NULL, NULL);
+    ck_assert(reader->has_removed_flush);
+}
+END_TEST
+
 int main(void)
 {
     TCase *tc = begin_tests("consumer/read/finished", build_consumer, build_consumer);
@@ -269,5 +345,10 @@ int main(void)
     tcase_add_test(tc, an_acknowledgement_is_late_if_a_finished_record_follows_it);
     tcase_add_loop_test(tc, a_late_acknowledgement_is_an_error_only_where_krc_commits_by_itself, 0,
                         3);
+    tcase_add_loop_test(tc, a_program_with_a_queue_must_empty_it_before_a_commit, 0, 2);
+    tcase_add_test(tc, the_record_in_hand_counts_as_queued);
+    tcase_add_test(tc, a_queue_is_checked_only_for_the_commit_of_a_program_without_a_flush);
+    tcase_add_test(tc, a_seek_forgets_the_acknowledgements_before_it);
+    tcase_add_test(tc, only_null_in_place_of_a_function_counts_as_a_removed_flush);
     return end_tests("consumer/read/finished", tc);
 }

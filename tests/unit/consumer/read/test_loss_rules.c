@@ -87,6 +87,18 @@ START_TEST(a_commit_passes_the_loss_but_no_record)
 }
 END_TEST
 
+/* The loss ends at offset 15.  A position beyond that also passes a later one. */
+START_TEST(without_automatic_commits_a_position_may_pass_only_the_returned_loss)
+{
+    config.auto_commit = false;
+    parts[0].chosen.mark.offset = 15 + _i;
+    lose(0, 10);
+    ck_assert(!parts[0].chosen.is_returned);
+    RETURNS(take(), 10, "");
+    ck_assert(parts[0].chosen.is_returned == (_i == 0));
+}
+END_TEST
+
 START_TEST(a_failed_commit_is_a_warning_unless_the_flush_has_failed)
 {
     handle.reader.unsaved = _i == 1 ? KRC_FLUSH_FAILED : KRC_NOTHING_UNSAVED;
@@ -133,6 +145,8 @@ int main(void)
     tcase_add_test(tc, losses_and_errors_keep_their_order);
     tcase_add_test(tc, nothing_is_committed_past_an_error);
     tcase_add_loop_test(tc, a_commit_passes_the_loss_but_no_record, 0, 5);
+    tcase_add_loop_test(tc, without_automatic_commits_a_position_may_pass_only_the_returned_loss, 0,
+                        2);
     tcase_add_loop_test(tc, a_failed_commit_is_a_warning_unless_the_flush_has_failed, 0, 2);
     tcase_add_loop_test(tc, after_a_rollback_only_a_stored_loss_stays, 0, 4);
     tcase_add_test(tc, a_lack_of_memory_does_not_hide_a_loss);
