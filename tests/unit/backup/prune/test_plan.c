@@ -542,6 +542,70 @@ START_TEST(any_sign_of_compaction_spares_a_topic)
 }
 END_TEST
 
+START_TEST(the_safest_policy_of_a_topics_partitions_counts)
+{
+    static const struct {
+        enum krc_stored_policy own, second, third;
+        const char *plan;
+    } cases[] = {
+        {KRC_POLICY_DELETE, KRC_POLICY_UNKNOWN, KRC_POLICY_UNKNOWN, "x"},
+        {KRC_POLICY_UNKNOWN, KRC_POLICY_UNKNOWN, KRC_POLICY_DELETE, "x"},
+        {KRC_POLICY_UNKNOWN, KRC_POLICY_DELETE, KRC_POLICY_COMPACT, ". compacted"},
+        {KRC_POLICY_DELETE, KRC_POLICY_UNCONFIRMED, KRC_POLICY_COMPACT, ". compacted"},
+        {KRC_POLICY_DELETE, KRC_POLICY_UNCONFIRMED, KRC_POLICY_DELETE, ". policy"},
+        {KRC_POLICY_UNCONFIRMED, KRC_POLICY_DELETE, KRC_POLICY_DELETE, ". policy"},
+    };
+    save_policy(NULL);
+    add_file(OLD);
+    add_partition(1);
+    add_partition(2);
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        histories[0].policy = cases[i].own;
+        histories[1].policy = cases[i].second;
+        histories[2].policy = cases[i].third;
+        PLANS(cases[i].plan);
+    }
+}
+END_TEST
+
+START_TEST(an_earlier_history_gives_its_policy_only_to_one_without_any)
+{
+    save_policy(NULL);
+    add_file(OLD);
+    add_partition(1)->policy = KRC_POLICY_COMPACT;
+    add_history("t", 1, KRC_HISTORY_TRUNCATED, 1);
+    PLANS(". compacted");
+    histories->policy = KRC_POLICY_DELETE;
+    PLANS("x");
+}
+END_TEST
+
+START_TEST(the_policy_of_another_topic_does_not_count)
+{
+    save_policy(NULL);
+    add_file(OLD);
+    add_history("t", 1, KRC_HISTORY_FIRST, 2)->policy = KRC_POLICY_DELETE;
+    add_history("u", 0, KRC_HISTORY_FIRST, 0)->policy = KRC_POLICY_DELETE;
+    PLANS(". policy");
+}
+END_TEST
+
+START_TEST(without_ids_only_the_newest_histories_share_a_policy)
+{
+    save_policy(NULL);
+    begin_manifest();
+    add_history("t", 0, KRC_HISTORY_FIRST, 0);
+    add_file(OLD);
+    add_history("t", 0, KRC_HISTORY_RECREATED, 0);
+    add_file(OLD);
+    struct krc_manifest_history *other = add_history("t", 1, KRC_HISTORY_FIRST, 0);
+    other->policy = KRC_POLICY_DELETE;
+    PLANS(".x policy");
+    add_history("t", 1, KRC_HISTORY_RECREATED, 0);
+    PLANS(".. policy");
+}
+END_TEST
+
 START_TEST(each_history_has_the_policy_of_its_own_topic)
 {
     add_file(OLD);
@@ -620,6 +684,10 @@ int main(void)
                                   a_range_goes_on_across_files_that_have_expired_before,
                                   groups_are_named_that_have_not_read_what_expires,
                                   any_sign_of_compaction_spares_a_topic,
+                                  the_safest_policy_of_a_topics_partitions_counts,
+                                  an_earlier_history_gives_its_policy_only_to_one_without_any,
+                                  the_policy_of_another_topic_does_not_count,
+                                  without_ids_only_the_newest_histories_share_a_policy,
                                   each_history_has_the_policy_of_its_own_topic,
                                   the_saved_settings_are_read_once_for_a_topic,
                                   the_cluster_knows_better_than_the_archive};
