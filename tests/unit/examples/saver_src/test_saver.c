@@ -212,7 +212,12 @@ FAKE(int, krc_poll, krc *h, int timeout_ms, krc_batch **batch)
         return 1;
     }
     now_ms += timeout_ms;
-    return rc < 0 ? krc_fail(&poll_error, rc, "the poll has failed") : 0;
+    if (rc >= 0)
+        return 0;
+    krc_fail(&poll_error, rc, "the poll has failed");
+    if (rc == KRC_E_INCOMPLETE)
+        poll_error.kind = KRC_KIND_END_INCOMPLETE;
+    return rc;
 }
 
 FAKE(void, krc_batch_info, const krc_batch *batch, struct krc_batch_info *info)
@@ -892,6 +897,24 @@ START_TEST(a_broken_partition_ends_the_run_after_a_commit)
 }
 END_TEST
 
+static int leave_out_at_second_poll(void)
+{
+    return polls == 2 ? KRC_E_INCOMPLETE : 1;
+}
+
+/* The round after a stop does not poll, so it still sees that error. */
+START_TEST(an_end_that_leaves_records_out_gives_status_3_and_saves_the_others)
+{
+    enum { ENDED, STOPPED };
+    before_poll = leave_out_at_second_poll;
+    is_live = _i == STOPPED;
+    stop_at_poll = _i == STOPPED ? 2 : stop_at_poll;
+    run("a", 3);
+    SAVED("a");
+    ck_assert_str_eq(said, "");
+}
+END_TEST
+
 /* ---- Time ------------------------------------------------------------------------------------ */
 
 static int pass_markers(void)
@@ -1184,6 +1207,8 @@ int main(void)
     tcase_add_test(tc, the_start_is_repeated_until_it_succeeds);
     tcase_add_loop_test(tc, an_event_comes_between_two_records, 0, COUNT(event_cases));
     tcase_add_test(tc, a_broken_partition_ends_the_run_after_a_commit);
+    tcase_add_loop_test(tc, an_end_that_leaves_records_out_gives_status_3_and_saves_the_others, 0,
+                        2);
     tcase_add_test(tc, an_idle_row_moves_at_each_review_and_at_the_end);
     tcase_add_test(tc, only_a_transaction_without_a_backlog_is_followed_by_a_pause);
     tcase_add_test(tc, it_gives_up_on_a_partition_that_keeps_failing);
