@@ -23,7 +23,7 @@ OWN_JUDGES_consumer := $(patsubst %,tests/unit/consumer/test_checkpoint_%.c,rule
                        $(patsubst %,tests/unit/consumer/test_%.c,merge merge_online)
 OWN_JUDGES_examples/saver_src := tests/unit/examples/saver_src/test_saver.c
 OWN_JUDGES_consumer/read := $(wildcard tests/unit/consumer/read/test_*_rules.c)
-OWN_JUDGES_consumer/source := tests/unit/consumer/commit/test_writer.c
+OWN_JUDGES_consumer/source := tests/unit/consumer/commit/test_writer.c tests/unit/consumer/source/test_history_put.c
 OWN_JUDGES_tools/backup/restore := tests/unit/backup/restore/test_exactness.c
 OWN_JUDGES_tools/migrate/compare := $(patsubst %,tests/unit/migrate/compare/test_%.c,attempts policy reviews)
 # The further judges of a file that is not in the list.

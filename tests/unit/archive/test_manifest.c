@@ -285,6 +285,9 @@ START_TEST(each_reason_is_one_finding_with_its_first_file)
     ck_assert_uint_eq(findings.count, 2);
     CHECK_HAS(findings.list[0]->message,
               "2 files are present but left out, such as memory/" SEGMENT("t-0", 01) ": a prune");
+    /* Only files that no prune has recorded put the archive in doubt. */
+    ck_assert_str_eq(findings.list[0]->name, "note");
+    ck_assert_str_eq(findings.list[1]->name, "archive-unproven");
     krc_findings_clear(&findings);
 }
 END_TEST
