@@ -94,6 +94,19 @@ START_TEST(an_invalid_element_is_not_skipped)
 }
 END_TEST
 
+/* After so many copies, each stack frame that ASan hands out has a valid distance in it. */
+START_TEST(a_copy_without_its_distance_does_not_use_an_earlier_one)
+{
+    enum { COPIES = (1 << 16) - 2 };
+    uint8_t *end = mempcpy(packed, "\x80\x80\4\0x", 5); /* a size of 65536, and one literal byte */
+    for (int i = 0; i <= COPIES; i++)
+        end = mempcpy(end, "\3\1\0\0\0", 5);
+    size_t len = (size_t)(end - packed);
+    ck_assert(decodes(packed, len));
+    ck_assert(!decodes(packed, len - 4));
+}
+END_TEST
+
 START_TEST(a_size_has_32_bits)
 {
     struct krc_cursor sizes = krc_cursor("\xff\xff\xff\xff\x0f\x80\x80\x80\x80\x10", 10);
@@ -111,6 +124,7 @@ int main(void)
         invalid_blocks,
         truncated_and_damaged_blocks,
         an_invalid_element_is_not_skipped,
+        a_copy_without_its_distance_does_not_use_an_earlier_one,
         a_size_has_32_bits,
     };
     return run_tests("snappy_block", tests, sizeof tests / sizeof *tests, NULL, NULL);
