@@ -37,6 +37,11 @@ def error_in(place, kind=errors.CorruptError, offset=None):
     return error
 
 
+def of_kind(error, kind):
+    error.kind = kind
+    return error
+
+
 class Batch(list):
     def __init__(self, place, offset):
         super().__init__([offset])
@@ -102,7 +107,15 @@ class Scout(Client):
         assert ("offset.store.file" in self.properties) == ("log.dirs" in self.properties)
         return self
 
+    def partitions(self, topic=None):
+        """Only a request by name shows that a topic is denied."""
+        if topic in self.stage.refusals:
+            self.stage.moment("refusal")
+            raise of_kind(errors.RefusedError(topic), self.stage.refusals[topic])
+        return super().partitions(topic)
+
     def __exit__(self, kind, *_):
+        self.stage.moment("scout's end")
         assert kind or not self.at or self.properties.get("auto.offset.reset") == "none"
 
     def assign(self, *place, start, until=0):
@@ -251,6 +264,7 @@ class Stage:
         self.cluster, self.ids, self.ends, self.log_start = "here", {"t": "t1"}, {A: 2, B: 2}, 0
         self.offsets, self.events, self.leaderless, self.damaged = {}, [], set(), set()
         self.properties = {"bootstrap.servers": "127.0.0.1:1", "group.id": "g"}  # nobody connects
+        self.refusals = {}  # the kind of error that a scout gets for a topic
         self.last_ends = {}  # what fetches have shown before a deletion
         self.sizes, self.asked, self.has_end = [], [], True
         self.db = sqlite3.connect(":memory:", check_same_thread=False)

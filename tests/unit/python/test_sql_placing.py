@@ -5,10 +5,10 @@ import logging
 from types import SimpleNamespace
 
 import pytest
-from sql_stage import A, B, Stage, U, error_in
+from sql_stage import A, B, Connection, Stage, U, error_in, of_kind
 
 import krc
-from krc import errors
+from krc import Kind, errors
 from krc.sql._deletions import is_subscribed
 from krc.sql._marks import Identity
 from krc.sql._source import Source
@@ -621,3 +621,71 @@ def test_the_names_of_a_subscription():
     names = "a.c", "^x"
     assert [it for it in ("a.c", "abc", "xy", "yx") if is_subscribed(it, names)] == ["a.c", "xy"]
     assert [it for it in ("a.c", "abc") if is_subscribed(it, [r"^\Qa.\E(?<rest>c)"])] == ["a.c"]
+
+
+# ---- Denied topics
+
+
+@pytest.fixture
+def denying(stage):
+    """The topic "u" has a row, but the cluster denies it."""
+    stage.set_rows({A: 0, B: 0, U: 1})
+    stage.refusals["u"] = Kind.TOPIC_DENIED
+    return stage
+
+
+def subscribe_with_end(stage, *names):
+    stage.service = krc.sql.Consumer(stage.properties, lambda: Connection(stage))
+    stage.service.subscribe(*names, until=krc.PRESENT_END)
+    return stage
+
+
+@pytest.mark.parametrize("how", ["join", "subscribe"])
+def test_a_service_waits_for_a_denied_topic_with_one_warning(denying, caplog, how):
+    denying.open(how, ["t", "^u"]).run(*[denying.later] * 4)
+    assert denying.count("refusal") > 2 and not denying.losses()
+    assert caplog.text.count('waiting for the topic "u"') == 1
+
+
+def test_a_run_with_an_end_saves_the_rest_and_fails_for_a_denied_match(denying, caplog):
+    with pytest.raises(errors.IncompleteError, match='"u" was not read') as raised:
+        subscribe_with_end(denying, "t", "^u").run()
+    assert raised.value.kind is Kind.END_INCOMPLETE and "waiting" not in caplog.text
+    assert denying.saved() == {A: [0, 1], B: [0, 1]} and not denying.losses()
+
+
+@pytest.mark.parametrize("why", ["no match", "deleted", "recorded", "readable", "a directory"])
+def test_what_is_no_denied_match(denying, why):
+    names = ["t", "^v" if why == "no match" else "^u"]
+    if why == "deleted":
+        denying.refusals.clear()
+    elif why == "recorded":
+        denying.query("UPDATE krc_checkpoints SET token = 'deleted-1' WHERE topic = 'u'")
+    elif why == "readable":
+        denying.create("u", 1)
+        names.append("u")  # the stage knows no patterns
+    elif why == "a directory":
+        denying.properties = DIRECTORY
+    denying.at("handler", denying.moments.clear)  # placing needs a scout too
+    subscribe_with_end(denying, *names).run()
+    assert ("scout" in denying.moments) == (why == "deleted")
+
+
+def test_a_run_that_is_stopped_does_not_judge_its_patterns(denying):
+    subscribe_with_end(denying, "t", "^u").run(denying.later)
+    assert denying.saved() == {A: [0, 1], B: [0, 1]}
+
+
+def test_another_refusal_is_not_taken_for_a_denied_topic(denying):
+    denying.refusals["u"] = Kind.OTHER
+    with pytest.raises(errors.RefusedError):
+        subscribe_with_end(denying, "t", "^u").run()
+
+
+def test_a_scout_misses_no_records_at_its_end(stage):
+    source = Source(stage.properties, None, None)
+    at_end = of_kind(errors.IncompleteError(), Kind.END_INCOMPLETE)
+    stage.at("scout's end", at_end, errors.IncompleteError())
+    assert source.count_partitions("t") == 2
+    with pytest.raises(errors.IncompleteError):
+        source.count_partitions("t")

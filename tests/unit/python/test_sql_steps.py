@@ -9,10 +9,10 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
-from sql_stage import A, B, Stage, U, collision, deadlock, error_in
+from sql_stage import A, B, Connection, Stage, U, collision, deadlock, error_in, of_kind
 
 import krc.sql
-from krc import EventType, errors
+from krc import EventType, Kind, errors
 from krc.sql._failures import Cause, Doubt, Overtaken
 from krc.sql._retries import Retries, names_of
 from krc.sql._sizes import Sizes
@@ -335,6 +335,38 @@ def test_an_error_or_a_loss_before_the_seek_does_not_count(stage):
     assert stage.open("subscribe").run().is_complete()
     stage.announce("RESET", A, 0, 1)
     assert stage.run().is_complete() and not stage.losses()
+
+
+@pytest.mark.parametrize(
+    ("until", "is_cluster", "saved"),
+    [
+        (krc.NO_END, True, {}),
+        (krc.PRESENT_END, True, {B: [0, 1]}),
+        (krc.NO_END, False, {B: [0, 1]}),
+    ],
+)
+def test_only_a_run_with_an_end_reads_on_after_a_partition_fails(stage, until, is_cluster, saved):
+    if not is_cluster:
+        stage.properties = {"log.dirs": "logs", "group.id": "g"}
+    stage.service = krc.sql.Consumer(stage.properties, lambda: Connection(stage))
+    stage.service.subscribe("t", until=until)
+    stage.damaged.add(A)
+    with pytest.raises(errors.CorruptError):
+        stage.run()
+    assert stage.saved() == saved
+
+
+@pytest.mark.parametrize("place", [U, (None, None)])
+@pytest.mark.parametrize("is_in_outage", [False, True])
+def test_an_incomplete_end_is_raised_after_all_records_are_saved(stage, place, is_in_outage):
+    error = of_kind(error_in(place, errors.IncompleteError), Kind.END_INCOMPLETE)
+    if is_in_outage:
+        outage(stage, error)
+    else:
+        stage.at("poll", None, None, error)
+    with pytest.raises(errors.IncompleteError):
+        stage.run(records=1)
+    assert stage.is_complete()
 
 
 # ---- Rebalances
