@@ -350,8 +350,6 @@ static enum krc_stored_policy stored_policy_of(const struct named_histories *all
                                                const struct krc_manifest_history *h)
 {
     enum krc_stored_policy policy = h->policy;
-    if (policy != KRC_POLICY_UNKNOWN && policy != KRC_POLICY_DELETE)
-        return policy;
     for (const struct krc_manifest_history *other = all->first; other < all->end; other++) {
         enum krc_identity identity = krc_identity_by_ids(&other->topic_id, &h->topic_id);
         bool is_same_topic = identity == KRC_LOG_SAME ||

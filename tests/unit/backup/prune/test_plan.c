@@ -549,10 +549,11 @@ START_TEST(the_safest_policy_of_a_topics_partitions_counts)
         const char *plan;
     } cases[] = {
         {KRC_POLICY_DELETE, KRC_POLICY_UNKNOWN, KRC_POLICY_UNKNOWN, "x"},
-        {KRC_POLICY_UNKNOWN, KRC_POLICY_UNKNOWN, KRC_POLICY_DELETE, "x"},
+        {KRC_POLICY_UNKNOWN, KRC_POLICY_UNKNOWN, KRC_POLICY_DELETE, ". policy"},
         {KRC_POLICY_UNKNOWN, KRC_POLICY_DELETE, KRC_POLICY_COMPACT, ". compacted"},
         {KRC_POLICY_DELETE, KRC_POLICY_UNCONFIRMED, KRC_POLICY_COMPACT, ". compacted"},
         {KRC_POLICY_DELETE, KRC_POLICY_UNCONFIRMED, KRC_POLICY_DELETE, ". policy"},
+        {KRC_POLICY_UNCONFIRMED, KRC_POLICY_DELETE, KRC_POLICY_COMPACT, ". compacted"},
         {KRC_POLICY_UNCONFIRMED, KRC_POLICY_DELETE, KRC_POLICY_DELETE, ". policy"},
     };
     save_policy(NULL);
@@ -563,6 +564,8 @@ START_TEST(the_safest_policy_of_a_topics_partitions_counts)
         histories[0].policy = cases[i].own;
         histories[1].policy = cases[i].second;
         histories[2].policy = cases[i].third;
+        if (strstr(cases[i].plan, "compacted") != NULL)
+            PLANS_WITH("not-compacted", ". compacted");
         PLANS(cases[i].plan);
     }
 }
@@ -584,8 +587,8 @@ START_TEST(the_policy_of_another_topic_does_not_count)
 {
     save_policy(NULL);
     add_file(OLD);
-    add_history("t", 1, KRC_HISTORY_FIRST, 2)->policy = KRC_POLICY_DELETE;
-    add_history("u", 0, KRC_HISTORY_FIRST, 0)->policy = KRC_POLICY_DELETE;
+    add_history("t", 1, KRC_HISTORY_FIRST, 2)->policy = KRC_POLICY_COMPACT;
+    add_history("u", 0, KRC_HISTORY_FIRST, 0)->policy = KRC_POLICY_COMPACT;
     PLANS(". policy");
 }
 END_TEST
@@ -599,10 +602,10 @@ START_TEST(without_ids_only_the_newest_histories_share_a_policy)
     add_history("t", 0, KRC_HISTORY_RECREATED, 0);
     add_file(OLD);
     struct krc_manifest_history *other = add_history("t", 1, KRC_HISTORY_FIRST, 0);
-    other->policy = KRC_POLICY_DELETE;
-    PLANS(".x policy");
+    other->policy = KRC_POLICY_COMPACT;
+    PLANS_WITH("not-compacted", "x. compacted");
     add_history("t", 1, KRC_HISTORY_RECREATED, 0);
-    PLANS(".. policy");
+    PLANS_WITH("not-compacted", "xx");
 }
 END_TEST
 
