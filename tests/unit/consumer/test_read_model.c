@@ -5,7 +5,7 @@
  *   1. Records come in order.  A gap has its KRC_E_LOST first, once, and only if records are deleted.
  *   2. No commit passes a record that is neither finished and flushed, skipped, nor logged as lost.
  *   3. A clean stop and a revocation repeat no record, and a rollback repeats exactly the unsaved ones.
- *   4. With manual commits, the offset changes only when the application commits.
+ *   4. With manual commits, the offset changes only when the application commits, or a member passes a loss.
  *   5. After each catching up, no assigned partition that is not paused has an unread record.
  *
  * FIRST_SEED and SEEDS choose the runs.  A failure prints its seed and its steps.
@@ -181,7 +181,8 @@ static void check_commits(bool has_committed)
     for (int i = 0; i < PARTITIONS; i++) {
         struct partition *part = &model.partitions[i];
         int64_t offset = stored_offset(i);
-        REQUIRE(!model.is_manual || has_committed || offset == part->committed);
+        bool is_step = is_member() && offset > part->committed && offset <= part->logged_to;
+        REQUIRE(!model.is_manual || has_committed || offset == part->committed || is_step);
         part->committed = offset;
         while (offset-- > 0)
             REQUIRE(part->states[offset] == HIDDEN || part->states[offset] == SETTLED);
