@@ -303,7 +303,7 @@ def test_no_tombstone_goes_before_its_key(tmp_path):
 def test_markers_alone_have_no_age(prefix):
     krc("replay", *TXNS, "-p", 0, "--to", prefix, "--format", "segment", "--until", 186)
     krc("replay", *TXNS, "-p", 0, "--to", prefix, "--format", "segment")
-    krc("prune", prefix, "--before", "@now", "--execute")
+    krc("prune", prefix, "--before", "@now", "--not-compacted", "--execute")
     assert [file["records"] for file in prefix.files()] == [0]
 
 
@@ -322,7 +322,7 @@ def test_traces_of_compaction(tmp_path):
     krc("replay", "-d", FIXTURES / "kafka-4.3.1", "--to", tmp_path, "--rotate", "4KiB", status=3)
     spared, forced = (
         {row["topic"] for row in rows("prune", tmp_path, "--before", "@now", *flags)}
-        for flags in ([], ["--force"])
+        for flags in (["--not-compacted"], ["--force"])
     )
     assert forced - spared and all("compact" in topic for topic in forced - spared)
 
