@@ -44,10 +44,6 @@ int krc_store_put_policy(struct krc_store *store, const struct krc_policy_key *k
                          enum krc_stored_policy policy, krc_error *error)
 {
     char sql[COMPACTED_SQL_SIZE];
-    int stored = krc_store_load_policy(store, key, error);
-    KRC_TRY(stored);
-    if (stored == (int)policy)
-        return KRC_OK;
     KRC_TRY(policy == KRC_POLICY_COMPACT ? put_compacted(store, key, error)
                                          : krc_store_create_compacted(store, error));
     int column = policy == KRC_POLICY_DELETE    ? COLUMN_DELETE
