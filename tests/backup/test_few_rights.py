@@ -280,7 +280,8 @@ def test_a_follower_waits_for_one_topic_and_reads_the_other(s, command):
 
 
 @pytest.mark.parametrize(
-    "partitions, status", [(["kl-"], 3), (["--", "kl"], 3), (["-" * 500 + "k"], 3), (["-" * 500, "--"], 0)]
+    "partitions, status",
+    [(["kl-"], 3), (["--", "kl"], 3), (["-" * 500 + "k"], 3), (["-" * 500, "--"], 0)],
 )
 def test_only_partitions_without_any_key_are_pruned_without_a_policy(tmp_path, partitions, status):
     for partition, keys in enumerate(partitions):
