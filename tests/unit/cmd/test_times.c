@@ -19,6 +19,8 @@ START_TEST(years_of_four_digits)
     for (int64_t second = -62167219200; second <= 253402300799; second += 7654321) {
         char wanted[100];
         struct tm tm;
+        if ((time_t)second != second) /* the C library's times have 32 bits */
+            continue;
         int ms = (int)(random() % 1000);
         ck_assert_ptr_nonnull(gmtime_r(&(time_t){(time_t)second}, &tm));
         snprintf(wanted, sizeof wanted, "%04d-%02d-%02dT%02d:%02d:%02d.%03dZ", tm.tm_year + 1900,
