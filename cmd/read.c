@@ -329,11 +329,6 @@ static int leave(struct reading *r, krc_error *error)
 
 /* ---- From begin to end --------------------------------------------------------------------- */
 
-static bool more_may_come(const struct cmd_source *source)
-{
-    return source->follows || cmd_awaits_time(source);
-}
-
 /* Also reads topics and partitions that are created later, from their start. */
 static int follow(struct reading *r, krc_error *error)
 {
@@ -347,11 +342,11 @@ static int follow(struct reading *r, krc_error *error)
     for (size_t i = 0; i < selection->count; i++) {
         const char *topic = cmd_selected_topic(selection, i);
         int rc = KRC_OK;
-        if (!more_may_come(source) && topic[0] != '^')
+        if (!cmd_awaits_more(source) && topic[0] != '^')
             continue;
         if (cmd_selects_all_of(selection, i))
             rc = krc_subscribe(r->krc, topic, start, until, error);
-        else if (topic[0] == '^' && more_may_come(source))
+        else if (topic[0] == '^' && cmd_awaits_more(source))
             cmd_remark("partitions are named, so new topics that match \"%s\" will not be read",
                        topic);
         if (rc < 0)
@@ -399,8 +394,8 @@ static int assign(struct reading *r, krc_error *error)
         if (rc == KRC_OK)
             rc = krc_partition_map_add(&r->indexes, part->topic, part->partition, i, error);
     }
-    return rc == KRC_OK && (more_may_come(source) || may_hide_stored_topic(r)) ? follow(r, error)
-                                                                               : rc;
+    return rc == KRC_OK && (cmd_awaits_more(source) || may_hide_stored_topic(r)) ? follow(r, error)
+                                                                                 : rc;
 }
 
 static int begin_output(struct reading *r, krc_error *error)

@@ -345,8 +345,7 @@ int cmd_list_window(const struct cmd_source *source, krc *handle,
                     struct krc_replay_partition **list, size_t *count, krc_error *error)
 {
     /* A follower reads a topic that appears from its beginning, which another start would contradict. */
-    bool has_own_start =
-        source->from.kind > CMD_EARLIEST && (source->follows || cmd_awaits_time(source));
+    bool has_own_start = source->from.kind > CMD_EARLIEST && cmd_awaits_more(source);
     struct listing listing = {source, handle, .is_window = source->from.kind == CMD_TIME,
                               .reads_rest = cmd_source_is_cluster(source) && !source->needs_all &&
                                             !has_own_start};

@@ -91,6 +91,9 @@ bool cmd_source_is_cluster(const struct cmd_source *source);
 /* Whether a cluster is read until a time in the future. */
 bool cmd_awaits_time(const struct cmd_source *source);
 
+/* Whether the run also reads what is written after its start. */
+bool cmd_awaits_more(const struct cmd_source *source);
+
 /* Checks that the flags are consistent with each other, and that they name a source of records. */
 int cmd_source_check(struct cmd_source *source, const char *command);
 

@@ -127,6 +127,11 @@ bool cmd_awaits_time(const struct cmd_source *source)
            source->until.number > cmd_now_ms();
 }
 
+bool cmd_awaits_more(const struct cmd_source *source)
+{
+    return source->follows || cmd_awaits_time(source);
+}
+
 static bool stays_bytes(const krc_config *config, const char *property)
 {
     const char *type = krc_config_get(config, property);
