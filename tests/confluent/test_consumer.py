@@ -13,7 +13,7 @@ import sys
 import threading
 import time
 import weakref
-from contextlib import closing
+from contextlib import closing, suppress
 from pathlib import Path
 
 import confluent_kafka
@@ -219,6 +219,46 @@ def test_close_does_not_commit_the_message_whose_handler_has_raised(config, bloc
         finally:
             consumer.close()
     assert committed(config) == 7
+
+
+GIVING_UP = {
+    "unassign": lambda c: c.unassign(),
+    "assign": lambda c: c.assign([]),
+    "incremental_unassign": lambda c: c.incremental_unassign(c.assignment()),
+    "unsubscribe": lambda c: c.unsubscribe(),
+}
+
+
+@pytest.mark.parametrize("step", GIVING_UP)
+@pytest.mark.parametrize("raises", [True, False])
+def test_giving_partitions_up_does_not_commit_the_message_that_has_raised(config, step, raises):
+    consumer = subscribed(config)
+    with suppress(ZeroDivisionError):
+        try:
+            offsets(consumer, 7)
+            consumer.poll(30)
+            if raises:
+                raise ZeroDivisionError
+        finally:
+            GIVING_UP[step](consumer)
+    consumer.close()
+    assert committed(config) == (7 if raises else 8)
+
+
+@pytest.mark.parametrize("step", ["unassign", "unsubscribe"])
+def test_a_message_that_has_raised_comes_again_and_is_then_committed(config, step):
+    with subscribed(config) as consumer:
+        offsets(consumer, 7)
+        try:
+            print(1 / (consumer.poll(30).offset() - 7))
+        except ZeroDivisionError:
+            GIVING_UP[step](consumer)
+        if step == "unassign":
+            consumer.assign([T0])
+        else:
+            consumer.subscribe(["t"])
+        assert offsets(consumer, 3) == [7, 8, 9]
+    assert committed(config) == 10
 
 
 @pytest.mark.parametrize("error", [KeyboardInterrupt, SystemExit])

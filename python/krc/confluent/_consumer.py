@@ -2,7 +2,6 @@
 
 import contextlib
 import functools
-import sys
 import weakref
 from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any, NoReturn, Self
@@ -18,7 +17,7 @@ from ._client import Alarm, Client, Collected
 from ._cluster import Cluster
 from ._errors import failure, unsupported
 from ._group import Group
-from ._offsets import Commit, Offsets
+from ._offsets import Commit, Offsets, current_exceptions
 from ._settings import Settings
 from ._timers import Timers
 
@@ -69,11 +68,6 @@ def named_offsets(message: Any, offsets: Partitions | None) -> Commit | None:
     return {(message.topic(), message.partition()): (following, None, message.leader_epoch())}
 
 
-def current_exceptions() -> list[BaseException]:
-    """The exception that this thread is handling, and the one that has ended the program."""
-    return [one for one in (sys.exc_info()[1], getattr(sys, "last_value", None)) if one is not None]
-
-
 class Consumer(Base):  # type: ignore[misc]
     """confluent_kafka.Consumer, with its arguments, methods, callbacks and defaults.
 
@@ -93,7 +87,6 @@ class Consumer(Base):  # type: ignore[misc]
         client.on_rebalance, client.on_new_history = group.rebalance, offsets.begin_history
         client.consumer, client.advance_commits = weakref.ref(self), offsets.advance
         client.run_timers = Timers(group).start()
-        self.__unrelated = current_exceptions()  # they cannot come from a message's handler
         self.__on_release = OnRelease(functools.partial(client.alarm.put, Alarm.DROPPED))
 
     def close(self) -> None:
@@ -112,14 +105,13 @@ class Consumer(Base):  # type: ignore[misc]
             later.callback(client.run_callbacks, self)
             later.callback(client.use_if_open, self.__offsets.flush)
             later.callback(client.use_if_open, self.__assignment.clear)
-            if {*map(id, current_exceptions())} - {*map(id, self.__unrelated)}:
-                client.use(self.__offsets.abandon_unfinished)
+            client.use(self.__offsets.abandon_if_failed, self.__offsets.assigned)
             client.use(client.limit_waits_to_session)
             client.use(self.__group.unsubscribe)
             self.__group.finish_unsubscribing(self)
 
     def __enter__(self) -> Self:
-        self.__unrelated = current_exceptions()
+        self.__offsets.unrelated = current_exceptions()
         return self
 
     def __exit__(self, exc_type: Any = None, exc_value: Any = None, traceback: Any = None) -> Any:
@@ -127,7 +119,7 @@ class Consumer(Base):  # type: ignore[misc]
         client = self.__client
         try:
             if exc_type is not None and not client.is_inherited and not client.is_shut_out():
-                client.use_if_open(self.__offsets.abandon_unfinished)
+                client.use_if_open(self.__offsets.abandon_unfinished, self.__offsets.assigned)
         finally:
             self.close()
 

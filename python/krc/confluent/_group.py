@@ -39,6 +39,7 @@ class Group:
 
     def unsubscribe(self) -> None:
         if self._topics:
+            self.assignment.offsets.abandon_if_failed(self.assignment.owned)
             self.client.call(lib.krc_unsubscribe)
             self.assignment.stop_batch(self.assignment.owned)
         self._topics, self._missing = [], set()

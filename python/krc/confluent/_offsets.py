@@ -9,6 +9,7 @@ Timed commits stop before the messages of the last poll, which the program may s
 import dataclasses
 import functools
 import logging
+import sys
 from collections.abc import Collection, Iterable, Mapping
 from typing import Any
 
@@ -68,6 +69,11 @@ def capped(offset: Offset, limit: int | None) -> Offset:
     return offset if limit is None or offset[0] <= limit else (limit, *offset[1:])
 
 
+def current_exceptions() -> list[BaseException]:
+    """The exception that this thread is handling, and the one that has ended the program."""
+    return [one for one in (sys.exc_info()[1], getattr(sys, "last_value", None)) if one is not None]
+
+
 @dataclasses.dataclass
 class Progress:
     start: int  # as the program has assigned it
@@ -82,6 +88,7 @@ class Offsets:
         self.client, self.settings = client, client.settings
         self.assigned: dict[Place, Progress] = {}
         self.unreturned: dict[int, list[Message]] = {}  # the lists that consume() is filling
+        self.unrelated = current_exceptions()  # they cannot come from a message's handler
         self._abandoned: dict[Place, int] = {}  # see abandon_unfinished()
         self._committed: dict[Place, int] = {}
         self._waiting: list[Commit] = []
@@ -102,6 +109,7 @@ class Offsets:
             self._committed.setdefault(place, before)
 
     def remove(self, places: Collection[Place]) -> None:
+        self.abandon_if_failed(places)
         self.update(places)
         last = {place: self.assigned[place].stored for place in places}
         for place in places:
@@ -117,6 +125,7 @@ class Offsets:
             self.flush()
         for place in places:
             del self.assigned[place]
+            self._abandoned.pop(place, None)
 
     def stage(self, place: Place) -> None:
         if self.settings.stages and (progress := self.assigned.get(place)):
@@ -145,9 +154,15 @@ class Offsets:
                 if self.settings.stores:
                     progress.stored = progress.position
 
-    def abandon_unfinished(self) -> None:
-        """Takes back the last poll's messages, so that a commit in on_revoke omits them too."""
-        self._abandoned |= self.client.unfinished()
+    def abandon_if_failed(self, places: Collection[Place]) -> None:
+        """A current exception may have come from the handler of the last poll's messages."""
+        if {*map(id, current_exceptions())} - {*map(id, self.unrelated)}:
+            self.abandon_unfinished(places)
+
+    def abandon_unfinished(self, places: Collection[Place]) -> None:
+        """Takes back the last poll's messages in partitions that are about to be removed, so that a
+        commit in on_revoke omits them too."""
+        self._abandoned |= {at: one for at, one in self.client.unfinished().items() if at in places}
         self.update(self._abandoned)
         for place, offset in self._abandoned.items():  # after a seek, update() does not do this
             self.take_back(place, offset)
