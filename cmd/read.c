@@ -329,7 +329,8 @@ static int leave(struct reading *r, krc_error *error)
 
 /* ---- From begin to end --------------------------------------------------------------------- */
 
-/* Also reads topics and partitions that are created later, from their start. */
+/* Also reads topics and partitions that are created later, from their start, and notices a stored
+ * topic that the cluster hides from a pattern. */
 static int follow(struct reading *r, krc_error *error)
 {
     const struct cmd_source *source = &r->options->source;
@@ -339,20 +340,21 @@ static int follow(struct reading *r, krc_error *error)
                     : source->until.kind == CMD_TIME   ? KRC_UNTIL_TIME(source->until.number)
                     : source->until.kind == CMD_OFFSET ? source->until.number
                                                        : KRC_PRESENT_END;
-    for (size_t i = 0; i < selection->count; i++) {
+    bool resumes = start == KRC_STORED && !r->is_group_store && cmd_source_is_cluster(source);
+    int rc = KRC_OK;
+    for (size_t i = 0; rc >= 0 && i < selection->count; i++) {
         const char *topic = cmd_selected_topic(selection, i);
-        int rc = KRC_OK;
-        if (!cmd_awaits_more(source) && topic[0] != '^')
-            continue;
-        if (cmd_selects_all_of(selection, i))
+        if (cmd_awaits_more(source) && cmd_selects_all_of(selection, i)) {
             rc = krc_subscribe(r->krc, topic, start, until, error);
-        else if (topic[0] == '^' && cmd_awaits_more(source))
-            cmd_remark("partitions are named, so new topics that match \"%s\" will not be read",
-                       topic);
-        if (rc < 0)
-            return rc;
+        } else if (topic[0] == '^') {
+            if (cmd_awaits_more(source))
+                cmd_remark("partitions are named, so new topics that match \"%s\" will not be read",
+                           topic);
+            if (resumes)
+                rc = krc_watch_pattern(r->krc, topic, until, error);
+        }
     }
-    return KRC_OK;
+    return rc;
 }
 
 /* The group assigns the partitions. */
@@ -365,14 +367,6 @@ static int join(struct reading *r, krc_error *error)
     int rc = krc_join(r->krc, topics, selection->count, error);
     free(topics);
     return rc;
-}
-
-/* Only a subscription notices that the cluster hides a stored topic from a pattern. */
-static bool may_hide_stored_topic(const struct reading *r)
-{
-    const struct cmd_source *source = &r->options->source;
-    return !r->is_group_store && source->from.kind == CMD_STORED && cmd_source_is_cluster(source) &&
-           cmd_has_pattern(&source->selection);
 }
 
 static int assign(struct reading *r, krc_error *error)
@@ -394,8 +388,7 @@ static int assign(struct reading *r, krc_error *error)
         if (rc == KRC_OK)
             rc = krc_partition_map_add(&r->indexes, part->topic, part->partition, i, error);
     }
-    return rc == KRC_OK && (cmd_awaits_more(source) || may_hide_stored_topic(r)) ? follow(r, error)
-                                                                                 : rc;
+    return rc == KRC_OK ? follow(r, error) : rc;
 }
 
 static int begin_output(struct reading *r, krc_error *error)

@@ -1,4 +1,6 @@
 /* Implements krc_subscribe, which assigns a topic's partitions as the source shows them. */
+#include "consumer/subscription.h"
+
 #include "base/names.h"
 #include "consumer/private.h"
 #include "consumer/source/matching.h"
@@ -7,6 +9,7 @@ struct krc_topic_subscription {
     krc *handle;
     struct krc_discovery discovery;
     int64_t start, until;
+    bool only_watches; /* it assigns nothing */
     struct krc_topic_subscription *next;
 };
 
@@ -31,7 +34,7 @@ static int assign_found(void *arg, struct krc_topic *topic, int32_t partition, b
     const struct krc_topic_subscription *s = arg;
     struct krc_assigned_partition *assigned;
     int64_t start = is_new && s->start != KRC_STORED ? KRC_EARLIEST : s->start;
-    if (is_assigned(s->handle, topic->name, partition, is_new))
+    if (s->only_watches || is_assigned(s->handle, topic->name, partition, is_new))
         return KRC_OK;
     KRC_TRY(krc_add_assigned(s->handle, topic, NULL, partition, start, s->until, &assigned, error));
     s->handle->last_found = assigned;
@@ -209,4 +212,13 @@ int krc_subscribe(krc *handle, const char *topic, int64_t start, int64_t until, 
     KRC_HOLD(handle);
     krc_error why = {0};
     return krc_return(subscribe(handle, topic, start, until, &why), &why, error);
+}
+
+int krc_watch_pattern(krc *handle, const char *pattern, int64_t until, krc_error *error)
+{
+    KRC_HOLD(handle);
+    KRC_ASSERT(handle->client != NULL);
+    KRC_TRY(subscribe(handle, pattern, KRC_STORED, until, error));
+    handle->subscriptions->only_watches = true;
+    return KRC_OK;
 }

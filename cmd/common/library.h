@@ -26,6 +26,7 @@
 #include "base/system.h"
 #include "base/uuid.h"
 #include "consumer/config/property_help.h"
+#include "consumer/subscription.h"
 #include "scan/scan.h"
 #include "kafka/protocol/rights.h"
 #include "migrate/match/hash.h"

@@ -192,17 +192,12 @@ bool cmd_selects_more(const struct cmd_selection *selection)
     return false;
 }
 
-bool cmd_has_pattern(const struct cmd_selection *selection)
+bool cmd_selects_unknown(const struct cmd_selection *selection)
 {
     for (size_t i = 0; i < selection->count; i++)
         if (selection->topics[i].pattern != NULL)
             return true;
-    return false;
-}
-
-bool cmd_selects_unknown(const struct cmd_selection *selection)
-{
-    return cmd_has_pattern(selection) || cmd_selects_more(selection);
+    return cmd_selects_more(selection);
 }
 
 const char *cmd_selected_topic(const struct cmd_selection *selection, size_t i)

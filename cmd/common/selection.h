@@ -54,8 +54,6 @@ bool cmd_selects_by_name(const struct cmd_selection *selection, const char *topi
 bool cmd_selects_all_of(const struct cmd_selection *selection, size_t i);
 bool cmd_selects_more(const struct cmd_selection *selection);
 
-bool cmd_has_pattern(const struct cmd_selection *selection);
-
 /* Whether future partitions or topics may be selected. */
 bool cmd_selects_unknown(const struct cmd_selection *selection);
 

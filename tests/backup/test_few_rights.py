@@ -250,6 +250,18 @@ def test_a_read_by_pattern_misses_a_stored_topic_that_is_denied(s):
     assert not count_new(s, "-t^[ab]$", status=0).stderr
 
 
+@pytest.mark.parametrize("more", [["-p0"], ["--count"], ["-p0", "--count"]])
+def test_a_denied_stored_topic_is_missed_by_any_read_with_an_end(s, more):
+    count_new(s, "-t^[ab]$", status=0)
+    s.produce_everywhere()
+    s.source.tell("deny Describe b")
+    done = count_new(s, "-t^[ab]$", *more, status=3)
+    count = int(done.stdout) if "--count" in more else len(done.stdout.splitlines())
+    assert count == (2 if "-p0" in more else 4) and "now denies it" in done.stderr
+    s.source.tell("grant")
+    assert not count_new(s, "-t^[ab]$", *more, status=0).stderr
+
+
 @pytest.mark.parametrize("cause", ["delete b", "deny Describe b"])
 def test_a_named_topic_that_is_gone_does_not_stop_the_others(s, cause):
     s.source.tell(cause)
