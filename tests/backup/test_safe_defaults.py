@@ -72,14 +72,30 @@ def test_a_replay_stores_the_policy(s: Scene, flags: list[str], *, has_journals:
     assert count_records(s.archive, "b") == 4
 
 
-def test_a_follower_notices_that_a_topic_becomes_compacted(s: Scene) -> None:
+def test_a_member_stores_the_policy_of_an_idle_partition(s: Scene) -> None:
+    def plan_after_replay(status: int) -> str:
+        replay(s, "--rotate", 1, "--join", "-gg")
+        return krc("prune", s.archive, "-ta", "--before", "@now", "-q", status=status).stderr
+
+    s.cluster.configure("a", "cleanup.policy", "delete")
+    s.produce_everywhere()
+    s.source.tell("deny DescribeConfigs a")
+    assert "--not-compacted" in plan_after_replay(3)
+    s.source.tell("grant")
+    assert not plan_after_replay(0)
+    s.cluster.configure("a", "cleanup.policy", "compact")
+    assert "it is compacted" in plan_after_replay(0)
+
+
+@pytest.mark.parametrize("more", [[], ["--join", "-gg"]])
+def test_a_follower_notices_that_a_topic_becomes_compacted(s: Scene, more: list[str]) -> None:
     def plan() -> subprocess.CompletedProcess[str]:
         return krc("prune", s.archive, "--before", "@now", "-J", status=None)
 
     s.cluster.configure("a", "cleanup.policy", "delete")
     how = "-ta", "--rotate", 1, "--follow", "-Xmetadata.max.age.ms=500", "-Xcommit.max.delay.ms=100"
     s.produce_everywhere()
-    follower = start("replay", "-b", s.source.address, "--to", s.archive, *how)
+    follower = start("replay", "-b", s.source.address, "--to", s.archive, *how, *more)
     s.callback(lambda: (follower.kill(), follower.communicate()))
     wait_until("files that would expire", lambda: plan().stdout)
     s.cluster.configure("a", "cleanup.policy", "compact")

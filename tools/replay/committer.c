@@ -173,6 +173,20 @@ void krc_committer_resume(struct krc_committer *c)
     pthread_mutex_unlock(&c->mutex);
 }
 
+int krc_committer_store_policy(struct krc_committer *c, const struct krc_policy_key *key,
+                               enum krc_stored_policy policy, krc_error *error)
+{
+    struct krc_store *db = c->output->db;
+    if (!krc_store_is_archive(db))
+        return KRC_OK;
+    krc_committer_pause(c);
+    int rc = krc_store_begin(db, error);
+    if (rc >= 0)
+        rc = krc_store_end(db, krc_store_put_policy(db, key, policy, error), error);
+    krc_committer_resume(c);
+    return rc;
+}
+
 int krc_lock_note_stored_commit(const struct krc_output *out,
                                 const struct krc_topic_partition *place, krc_error *error)
 {

@@ -60,6 +60,10 @@ int krc_committer_commit(struct krc_committer *committer, struct krc_commit *com
 /* Stores the id of the source cluster, unless a commit has already stored it. */
 int krc_committer_store_cluster(struct krc_committer *committer, krc_error *error) KRC_MUST_USE;
 
+/* Stores a topic's policy in a transaction of its own. */
+int krc_committer_store_policy(struct krc_committer *committer, const struct krc_policy_key *key,
+                               enum krc_stored_policy policy, krc_error *error) KRC_MUST_USE;
+
 /* Between these calls no commit runs: the caller may use the store. */
 void krc_committer_pause(struct krc_committer *committer);
 void krc_committer_resume(struct krc_committer *committer);

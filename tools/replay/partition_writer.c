@@ -396,7 +396,7 @@ bool krc_writer_has_uncommitted(const struct krc_partition_writer *writer)
     const struct krc_offsets *o = &writer->tracker.offsets;
     return krc_writer_has_position(writer) &&
            (o->position != o->committed || writer->history.reset_count > 0 ||
-            writer->has_unstored_identity || krc_writer_policy_has_changed(writer));
+            writer->has_unstored_identity || krc_writer_policy_needs_commit(writer));
 }
 
 /* Commits also where a broken log ended the reading: what lies before is replayed. */
@@ -409,7 +409,7 @@ int krc_writer_commit(struct krc_partition_writer *writer, krc_error *error)
     if (krc_writer_has_position(writer) &&
         !writer->has_noted) /* after a shared commit, or a crash */
         announce(writer, &now);
-    return KRC_OK;
+    return krc_writer_has_position(writer) ? krc_writer_store_policy(writer, error) : KRC_OK;
 }
 
 /* A stop or a failure commits nothing if commit points have to depend on data alone: the next run

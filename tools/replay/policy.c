@@ -80,12 +80,29 @@ void krc_writer_policy_committed(struct krc_partition_writer *w, enum krc_stored
         w->stored_policy = policy;
 }
 
-/* Only the log's end confirms a stored position.  A group decides only commits that move one. */
+/* Only the log's end confirms a stored position. */
 bool krc_writer_policy_has_changed(const struct krc_partition_writer *w)
 {
     return (w->is_caught_up || w->tracker.offsets.state == KRC_ENDED) &&
-           (!w->run->output.options.join || w->run->output.journals != NULL) &&
            krc_writer_new_policy(w) != KRC_POLICY_UNKNOWN;
+}
+
+/* A group decides only commits that move a position. */
+bool krc_writer_policy_needs_commit(const struct krc_partition_writer *w)
+{
+    return (!w->run->output.options.join || w->run->output.journals != NULL) &&
+           krc_writer_policy_has_changed(w);
+}
+
+int krc_writer_store_policy(struct krc_partition_writer *w, krc_error *error)
+{
+    const struct krc_policy_key key = {w->place.topic, w->place.partition, w->history.number};
+    enum krc_stored_policy policy = krc_writer_new_policy(w);
+    if (!krc_writer_policy_has_changed(w))
+        return KRC_OK;
+    KRC_TRY(krc_committer_store_policy(&w->run->committer, &key, policy, error));
+    krc_writer_policy_committed(w, policy);
+    return KRC_OK;
 }
 
 /* Brokers log each denied request, so a refusal is kept longer. */

@@ -24,8 +24,12 @@ enum krc_stored_policy krc_writer_new_policy(const struct krc_partition_writer *
 void krc_writer_policy_committed(struct krc_partition_writer *writer,
                                  enum krc_stored_policy policy);
 
-/* Whether the new policy is worth a commit of its own. */
+/* Whether the new policy should be stored now, although the position may not have moved. */
 bool krc_writer_policy_has_changed(const struct krc_partition_writer *writer);
+
+/* Whether that takes a commit.  If it does not, krc_writer_store_policy stores the policy alone. */
+bool krc_writer_policy_needs_commit(const struct krc_partition_writer *writer);
+int krc_writer_store_policy(struct krc_partition_writer *writer, krc_error *error) KRC_MUST_USE;
 
 /* Forgets the stored policy, because a new history begins. */
 void krc_writer_forget_policy(struct krc_partition_writer *writer);
