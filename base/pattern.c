@@ -6,6 +6,7 @@
 #include "base/pattern.h"
 
 #define PCRE2_CODE_UNIT_WIDTH 0 /* the names of functions and types include the width */
+#include <ctype.h>
 #include <krc-bindings.h>
 #include <pcre2.h>
 #include <stdlib.h>
@@ -74,7 +75,8 @@ static const struct {
 } spellings[] = {
     {"{,", "{0,"}, {"\\<", "[[:<:]]"}, {"\\>", "[[:>:]]"}, {"\\`", "\\A"}, {"\\'", "\\z"}};
 
-static void respell(const char *text, char *out)
+/* Returns false for Java's intersections and unions of sets, which PCRE2 takes for plain characters. */
+static bool respell(const char *text, char *out)
 {
     enum { COUNT = sizeof spellings / sizeof *spellings };
     bool is_in_set = false;
@@ -87,12 +89,16 @@ static void respell(const char *text, char *out)
             text += 2;
             continue;
         }
+        if (strncmp(text, "&&", 2) == 0 ||
+            (is_in_set && *text == '[' && (text[1] == '^' || isalnum((unsigned char)text[1]))))
+            return false;
         is_in_set = *text == '[' || (is_in_set && *text != ']');
         if (text[0] == '\\' && text[1] != '\0')
             *out++ = *text++;
         *out++ = *text++;
     }
     *out = '\0';
+    return true;
 }
 
 static int fail_invalid(const krc_pattern *p, const char *why, krc_error *error)
@@ -117,7 +123,13 @@ static int compile(krc_pattern *p, const char *text, krc_error *error)
     char *respelled = malloc(size);
     if (respelled == NULL)
         return krc_fail_nomem(error, size);
-    respell(text, respelled);
+    if (!respell(text, respelled)) {
+        free(respelled);
+        return fail_invalid(p,
+                            "Java's nested sets and && are not supported: list the characters in "
+                            "one set, or put a backslash before a plain [ or &",
+                            error);
+    }
     int code;
     p->code = pcre.pcre2_compile_8((PCRE2_SPTR8)respelled, PCRE2_ZERO_TERMINATED, 0, &code, &offset,
                                    NULL);

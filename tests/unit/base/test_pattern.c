@@ -136,6 +136,17 @@ START_TEST(patterns_of_java)
 }
 END_TEST
 
+START_TEST(nested_sets_of_java_are_refused)
+{
+    refuse("^[a-z&&[^b]]", "nested sets");
+    refuse("^[a-z&&def]", "nested sets");
+    refuse("^[a-d[m-p]]", "nested sets");
+    refuse("^[\\w[^_]]", "nested sets");
+    ck_assert(matches("^[a-d][m-p]$", "am"));
+    ck_assert(matches("^r&d[[]1]\\&&[a\\[b]$", "r&d[1]&&["));
+}
+END_TEST
+
 /* ---- Limits --------------------------------------------------------------------------------- */
 
 static const char *longest_name(void)
@@ -219,6 +230,7 @@ int main(void)
         typical_patterns,
         extensions,
         patterns_of_java,
+        nested_sets_of_java_are_refused,
         nested_repetitions,
         many_branches,
         a_limit_is_an_error,
