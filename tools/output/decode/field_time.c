@@ -34,19 +34,18 @@ static int64_t time_of_iso_text(struct krc_bytes text)
     return is_time ? time_of_ticks(time_ms, 3, 1) : NO_TIME;
 }
 
-/* YYYYMMDD[hhmmss[fff[fff]]].  As a count, such a number would be before 1971, or after 2500. */
+/* YYYYMMDD[hhmm[ss[fff[fff]]]].  As a count, such a number would be before 1977, or after 2500. */
 static inline int64_t time_of_compact_date(struct krc_bytes digits)
 {
     uint8_t text[sizeof "20240115T103000"];
-    if ((digits.len != 8 && digits.len != 14 && digits.len != 17 && digits.len != 20) ||
+    size_t len = digits.len;
+    if ((len != 8 && len != 12 && len != 14 && len != 17 && len != 20) ||
         (memcmp(digits.data, "19", 2) != 0 && memcmp(digits.data, "20", 2) != 0))
         return NO_TIME;
     memcpy(text, digits.data, 8);
     text[8] = 'T';
-    if (digits.len > 8)
-        memcpy(text + 9, digits.data + 8, 6);
-    else
-        memset(text + 9, '0', 6);
+    memset(text + 9, '0', 6);
+    memcpy(text + 9, digits.data + 8, len < 14 ? len - 8 : 6);
     return time_of_iso_text((struct krc_bytes){text, sizeof text - 1});
 }
 
