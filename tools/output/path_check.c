@@ -4,7 +4,8 @@
  * It reads with a consumer and a decoder of its own, until it has seen the fields, which is usually at
  * the first record.  What it cannot read proves nothing: the replay will report why.
  */
-#include "base/pattern.h"
+#include <krc-bindings.h>
+
 #include "base/vec.h"
 #include "output/decode/sightings.h"
 #include "output/read_ahead.h"
@@ -106,15 +107,10 @@ static int is_subscribed(const krc_replay_options *o, const struct krc_partition
                          krc_error *error)
 {
     int rc = 0;
-    for (size_t i = 0; rc == 0 && i < o->topic_count; i++) {
-        krc_pattern *pattern;
-        rc = strcmp(o->topics[i], p->topic) == 0;
-        if (o->topics[i][0] != '^' || p->is_internal)
-            continue;
-        KRC_TRY(krc_pattern_new(&pattern, o->topics[i], error));
-        rc = krc_pattern_match(pattern, p->topic, error);
-        krc_pattern_free(pattern);
-    }
+    for (size_t i = 0; rc == 0 && i < o->topic_count; i++)
+        rc = o->topics[i][0] == '^' && !p->is_internal
+                 ? krc_topic_matches(o->topics[i], p->topic, error)
+                 : strcmp(o->topics[i], p->topic) == 0;
     return rc;
 }
 
