@@ -245,19 +245,25 @@ def test_giving_partitions_up_does_not_commit_the_message_that_has_raised(config
     assert committed(config) == (7 if raises else 8)
 
 
-@pytest.mark.parametrize("step", ["unassign", "unsubscribe"])
-def test_a_message_that_has_raised_comes_again_and_is_then_committed(config, step):
-    with subscribed(config) as consumer:
+@pytest.mark.parametrize("steps", ["unassign", "unsubscribe", "unassign unsubscribe"])
+@pytest.mark.parametrize("commits", [True, False])
+def test_a_message_that_has_raised_comes_again_and_is_then_committed(config, steps, commits):
+    with subscribed(config | {"enable.auto.commit": commits}) as consumer:
         offsets(consumer, 7)
+        if not commits:
+            consumer.commit(asynchronous=False)
         try:
             print(1 / (consumer.poll(30).offset() - 7))
         except ZeroDivisionError:
-            GIVING_UP[step](consumer)
-        if step == "unassign":
+            for step in steps.split():
+                GIVING_UP[step](consumer)
+        if steps == "unassign":
             consumer.assign([T0])
         else:
             consumer.subscribe(["t"])
         assert offsets(consumer, 3) == [7, 8, 9]
+        if not commits:
+            consumer.commit(asynchronous=False)
     assert committed(config) == 10
 
 

@@ -162,7 +162,8 @@ class Offsets:
     def abandon_unfinished(self, places: Collection[Place]) -> None:
         """Takes back the last poll's messages in partitions that are about to be removed, so that a
         commit in on_revoke omits them too."""
-        self._abandoned |= {at: one for at, one in self.client.unfinished().items() if at in places}
+        firsts = self.client.unfinished()
+        self._abandoned |= {at: firsts[at] for at in firsts.keys() & places & self.assigned.keys()}
         self.update(self._abandoned)
         for place, offset in self._abandoned.items():  # after a seek, update() does not do this
             self.take_back(place, offset)
