@@ -6,7 +6,6 @@
 #include "base/pattern.h"
 
 #define PCRE2_CODE_UNIT_WIDTH 0 /* the names of functions and types include the width */
-#include <ctype.h>
 #include <krc-bindings.h>
 #include <pcre2.h>
 #include <stdlib.h>
@@ -90,7 +89,7 @@ static bool respell(const char *text, char *out)
             continue;
         }
         if (strncmp(text, "&&", 2) == 0 ||
-            (is_in_set && *text == '[' && (text[1] == '^' || isalnum((unsigned char)text[1]))))
+            (is_in_set && *text == '[' && strchr(":]", text[1]) == NULL))
             return false;
         is_in_set = *text == '[' || (is_in_set && *text != ']');
         if (text[0] == '\\' && text[1] != '\0')

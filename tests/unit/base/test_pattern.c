@@ -141,6 +141,7 @@ START_TEST(nested_sets_of_java_are_refused)
     refuse("^[a-z&&[^b]]", "nested sets");
     refuse("^[a-z&&def]", "nested sets");
     refuse("^[a-d[m-p]]", "nested sets");
+    refuse("^[[\\w][.]]+", "nested sets");
     refuse("^[\\w[^_]]", "nested sets");
     ck_assert(matches("^[a-d][m-p]$", "am"));
     ck_assert(matches("^r&d[[]1]\\&&[a\\[b]$", "r&d[1]&&["));
