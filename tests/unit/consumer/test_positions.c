@@ -167,10 +167,11 @@ START_TEST(a_step_never_races_with_a_transactional_producer)
     start(MEMBER);
     UNTIL(serve_requests(KRC_API_FETCH) > 0, poll_once());
     OK(krc_group_metadata(handle, &metadata, &error));
-    LOCKED(world_fail(KRC_API_OFFSET_FETCH, 0, KRC_KAFKA_UNSTABLE_OFFSET_COMMIT, 1));
+    LOCKED(world_fail_for_ever(KRC_API_OFFSET_FETCH, 0, KRC_KAFKA_UNSTABLE_OFFSET_COMMIT, 1));
     serve_hold(KRC_API_COUNT);
     wait_for(KRC_EVENT_RESET, 0);
     krc_done(next_batch(0, 20));
+    LOCKED(memset(world.faults, 0, sizeof world.faults));
     settle();
     close_consumer();
     ck_assert_int_eq(committed(0), 5);
