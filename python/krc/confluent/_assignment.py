@@ -48,6 +48,7 @@ class Assignment:
         starts = {place: self._start_of(place, offset) for place, offset in coming.items()}
         self.changes += 1
         if going:
+            self.offsets.abandon_if_failed(going)
             self._remove(set(going))
         for place, start in starts.items():
             self._add(place, start, OFFSET_STORED if start == STORED else coming[place])
@@ -92,7 +93,8 @@ class Assignment:
             self._apply_pause(place)
 
     def disown(self, places: Collection[Place]) -> None:
-        self.change(self.assigned.keys() & places, {})
+        if going := self.assigned.keys() & places:
+            self._remove(going)
         self.owned.difference_update(places)
 
     # ---- Where reading goes on

@@ -109,7 +109,6 @@ class Offsets:
             self._committed.setdefault(place, before)
 
     def remove(self, places: Collection[Place]) -> None:
-        self.abandon_if_failed(places)
         self.update(places)
         last = {place: self.assigned[place].stored for place in places}
         for place in places:
