@@ -331,7 +331,7 @@ static int leave(struct reading *r, krc_error *error)
 
 /* Also reads topics and partitions that are created later, from their start, and notices a stored
  * topic that the cluster hides from a pattern. */
-static int follow(struct reading *r, krc_error *error)
+static int watch_for_topics(struct reading *r, krc_error *error)
 {
     const struct cmd_source *source = &r->options->source;
     const struct cmd_selection *selection = &source->selection;
@@ -388,7 +388,7 @@ static int assign(struct reading *r, krc_error *error)
         if (rc == KRC_OK)
             rc = krc_partition_map_add(&r->indexes, part->topic, part->partition, i, error);
     }
-    return rc == KRC_OK ? follow(r, error) : rc;
+    return rc == KRC_OK ? watch_for_topics(r, error) : rc;
 }
 
 static int begin_output(struct reading *r, krc_error *error)

@@ -404,12 +404,13 @@ int krc_writer_commit(struct krc_partition_writer *writer, krc_error *error)
 {
     struct krc_commit_position now = krc_tracker_point(&writer->tracker);
     KRC_TRY(failed_before(writer, error));
+    if (!krc_writer_has_position(writer))
+        return KRC_OK;
     if (krc_writer_has_uncommitted(writer))
         return commit(writer, KRC_COMMIT_ASKED, error);
-    if (krc_writer_has_position(writer) &&
-        !writer->has_noted) /* after a shared commit, or a crash */
+    if (!writer->has_noted) /* after a shared commit, or a crash */
         announce(writer, &now);
-    return krc_writer_has_position(writer) ? krc_writer_store_policy(writer, error) : KRC_OK;
+    return krc_writer_store_policy(writer, error);
 }
 
 /* A stop or a failure commits nothing if commit points have to depend on data alone: the next run

@@ -97,9 +97,9 @@ bool krc_writer_policy_needs_commit(const struct krc_partition_writer *w)
 int krc_writer_store_policy(struct krc_partition_writer *w, krc_error *error)
 {
     const struct krc_policy_key key = {w->place.topic, w->place.partition, w->history.number};
-    enum krc_stored_policy policy = krc_writer_new_policy(w);
     if (!krc_writer_policy_has_changed(w))
         return KRC_OK;
+    enum krc_stored_policy policy = krc_writer_new_policy(w);
     KRC_TRY(krc_committer_store_policy(&w->run->committer, &key, policy, error));
     krc_writer_policy_committed(w, policy);
     return KRC_OK;

@@ -93,6 +93,7 @@ class Assignment:
             self._apply_pause(place)
 
     def disown(self, places: Collection[Place]) -> None:
+        """Unlike change(), this holds no message back: an exception here is a callback's."""
         if going := self.assigned.keys() & places:
             self._remove(going)
         self.owned.difference_update(places)
