@@ -102,6 +102,29 @@ def test_a_follower_notices_that_a_topic_becomes_compacted(s: Scene, more: list[
     wait_until("the new policy", lambda: "it is compacted" in plan().stderr)
 
 
+def test_a_member_watches_a_topic_that_it_has_given_up(s: Scene, tmp_path: Path) -> None:
+    def join(archive: Path) -> None:
+        how = "-tb", "-tc", "--rotate", 1, "--follow", "--join", "-gg", "-Xgroup.protocol=classic"
+        fast = "-Xmetadata.max.age.ms=500", "-Xheartbeat.interval.ms=100"
+        turns = "-Xpartition.assignment.strategy=roundrobin"
+        member = start("replay", "-b", s.source.address, "--to", archive, *how, *fast, turns)
+        s.callback(lambda: (member.kill(), member.communicate()))
+
+    def plan(archive: Path) -> subprocess.CompletedProcess[str]:
+        return krc("prune", archive, "-tc", "--before", "@now", "-J", status=None)
+
+    s.cluster.create("c", 1)
+    s.cluster.configure("c", "cleanup.policy", "delete")
+    s.produce_everywhere()
+    s.produce_everywhere()
+    join(s.archive)
+    wait_until("files that would expire", lambda: plan(s.archive).stdout)
+    join(second := tmp_path / "second")
+    wait_until("the handover", lambda: s.produce_everywhere() or any(second.glob("c-0.*")))
+    s.cluster.configure("c", "cleanup.policy", "compact")
+    wait_until("the new policy", lambda: "it is compacted" in plan(s.archive).stderr)
+
+
 @pytest.mark.parametrize("has_journals", [False, True])
 def test_an_unconfirmed_policy_is_not_trusted(s: Scene, *, has_journals: bool) -> None:
     if has_journals:

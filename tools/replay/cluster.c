@@ -287,6 +287,8 @@ static void commit_due(struct krc_replay_job *job, int64_t now_ms)
 /* A topic may become compacted while it is followed, also if it gets no records. */
 static void follow_policies(struct krc_replay_job *job, int64_t now_ms)
 {
+    krc_error error;
+    end_run(job->run, krc_follow_left_policies(job->health, job->client, now_ms, &error), &error);
     for (size_t i = 0; job->run->options->follow && i < job->count; i++) {
         struct krc_partition_writer *writer = job->writers[i];
         krc_writer_refresh_policy(writer, now_ms);
@@ -451,8 +453,10 @@ static void end_partitions(struct krc_replay_job *job)
     }
     krc_job_end_done(job);
     krc_job_confirm(job, 0);
-    for (struct krc_health *h = job->health; h != NULL; h = h->next)
+    for (struct krc_health *h = job->health; h != NULL; h = h->next) {
+        krc_health_forget_policy(h);
         krc_run_report_result(job->run, &h->result);
+    }
     krc_unpacker_clear(job->unpacker);
 }
 

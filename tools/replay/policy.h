@@ -34,4 +34,13 @@ int krc_writer_store_policy(struct krc_partition_writer *writer, krc_error *erro
 /* Forgets the stored policy, because a new history begins. */
 void krc_writer_forget_policy(struct krc_partition_writer *writer);
 
+/*
+ * A member's own archive keeps the files of a partition that it no longer reads.  So from the end of
+ * a writer until the next one begins, the partition's health watches for the topic to become compacted.
+ */
+void krc_writer_leave_policy(const struct krc_partition_writer *writer);
+void krc_health_forget_policy(struct krc_health *health);
+int krc_follow_left_policies(struct krc_health *list, struct krc_client *client, int64_t now_ms,
+                             krc_error *error) KRC_MUST_USE;
+
 #endif
