@@ -102,27 +102,45 @@ def test_a_follower_notices_that_a_topic_becomes_compacted(s: Scene, more: list[
     wait_until("the new policy", lambda: "it is compacted" in plan().stderr)
 
 
+def join_in_turn(s: Scene, archive: Path) -> None:
+    """The first member keeps the topic b, and the second one gets c."""
+    how = "-tb", "-tc", "--rotate", 1, "--follow", "--join", "-gg", "-Xgroup.protocol=classic"
+    fast = "-Xmetadata.max.age.ms=500", "-Xheartbeat.interval.ms=100"
+    turns = "-Xpartition.assignment.strategy=roundrobin"
+    member = start("replay", "-b", s.source.address, "--to", archive, *how, *fast, turns)
+    s.callback(lambda: (member.kill(), member.communicate()))
+
+
+def plan_for(archive: Path, topic: str) -> subprocess.CompletedProcess[str]:
+    return krc("prune", archive, "-t", topic, "--before", "@now", "-J", status=None)
+
+
 def test_a_member_watches_a_topic_that_it_has_given_up(s: Scene, tmp_path: Path) -> None:
-    def join(archive: Path) -> None:
-        how = "-tb", "-tc", "--rotate", 1, "--follow", "--join", "-gg", "-Xgroup.protocol=classic"
-        fast = "-Xmetadata.max.age.ms=500", "-Xheartbeat.interval.ms=100"
-        turns = "-Xpartition.assignment.strategy=roundrobin"
-        member = start("replay", "-b", s.source.address, "--to", archive, *how, *fast, turns)
-        s.callback(lambda: (member.kill(), member.communicate()))
-
-    def plan(archive: Path) -> subprocess.CompletedProcess[str]:
-        return krc("prune", archive, "-tc", "--before", "@now", "-J", status=None)
-
     s.cluster.create("c", 1)
     s.cluster.configure("c", "cleanup.policy", "delete")
     s.produce_everywhere()
     s.produce_everywhere()
-    join(s.archive)
-    wait_until("files that would expire", lambda: plan(s.archive).stdout)
-    join(second := tmp_path / "second")
+    join_in_turn(s, s.archive)
+    wait_until("files that would expire", lambda: plan_for(s.archive, "c").stdout)
+    join_in_turn(s, second := tmp_path / "second")
     wait_until("the handover", lambda: s.produce_everywhere() or any(second.glob("c-0.*")))
     s.cluster.configure("c", "cleanup.policy", "compact")
-    wait_until("the new policy", lambda: "it is compacted" in plan(s.archive).stderr)
+    wait_until("the new policy", lambda: "it is compacted" in plan_for(s.archive, "c").stderr)
+
+
+def test_a_member_watches_a_topic_of_its_earlier_run(s: Scene, tmp_path: Path) -> None:
+    s.cluster.create("c", 1)
+    s.cluster.configure("b", "cleanup.policy", "delete")
+    s.produce_everywhere()
+    s.produce_everywhere()
+    how = "-tb", "-tc", "--rotate", 1, "--join", "-gg"
+    krc("replay", "-b", s.source.address, "--to", s.archive, *how, status=0)
+    assert plan_for(s.archive, "b").stdout
+    join_in_turn(s, first := tmp_path / "first")
+    wait_until("the first member", lambda: s.produce_everywhere() or any(first.glob("b-0.*")))
+    s.cluster.configure("b", "cleanup.policy", "compact")
+    join_in_turn(s, s.archive)
+    wait_until("the new policy", lambda: "it is compacted" in plan_for(s.archive, "b").stderr)
 
 
 @pytest.mark.parametrize("has_journals", [False, True])

@@ -287,8 +287,6 @@ static void commit_due(struct krc_replay_job *job, int64_t now_ms)
 /* A topic may become compacted while it is followed, also if it gets no records. */
 static void follow_policies(struct krc_replay_job *job, int64_t now_ms)
 {
-    krc_error error;
-    end_run(job->run, krc_follow_left_policies(job->health, job->client, now_ms, &error), &error);
     for (size_t i = 0; job->run->options->follow && i < job->count; i++) {
         struct krc_partition_writer *writer = job->writers[i];
         krc_writer_refresh_policy(writer, now_ms);
@@ -417,6 +415,7 @@ static void read_partitions(struct krc_replay_job *job)
             krc_job_heal(job, now_ms);
             krc_job_end_done(job);
             follow_policies(job, now_ms);
+            end_run(job->run, krc_job_watch_unread_topics(job, now_ms, &error), &error);
             commit_due(job, now_ms);
             end_run(job->run, krc_job_finish_idle_files(job, now_ms, &error), &error);
             begin_new_partitions(job);
@@ -453,10 +452,8 @@ static void end_partitions(struct krc_replay_job *job)
     }
     krc_job_end_done(job);
     krc_job_confirm(job, 0);
-    for (struct krc_health *h = job->health; h != NULL; h = h->next) {
-        krc_health_forget_policy(h);
+    for (struct krc_health *h = job->health; h != NULL; h = h->next)
         krc_run_report_result(job->run, &h->result);
-    }
     krc_unpacker_clear(job->unpacker);
 }
 
@@ -477,6 +474,7 @@ void krc_replay_cluster(struct krc_replay_job *job)
         begin_partitions(job);
         run->begun_jobs++;
         read_partitions(job);
+        krc_job_forget_unread_topics(job);
         end_partitions(job);
         krc_job_judge_end(job);
         krc_discovery_close(&job->discovery);

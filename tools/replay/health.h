@@ -4,7 +4,6 @@
 #ifndef KRC_REPLAY_HEALTH_H
 #define KRC_REPLAY_HEALTH_H
 
-#include "kafka/cluster/metadata/queries.h"
 #include "replay/health_table.h"
 #include "replay/run.h"
 
@@ -34,8 +33,6 @@ struct krc_health {
     int64_t start, until;
     /* The result of the previous writer, which is kept while another writer may follow. */
     struct krc_replay_result result;
-    /* Asks for the cleanup.policy while no writer does (policy.h).  Otherwise its topic is NULL. */
-    struct krc_partition_query policy;
 
     struct krc_setback {
         int failures, reported_code;

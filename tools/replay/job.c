@@ -10,7 +10,6 @@
 #include "consumer/source/cluster_source.h"
 #include "output/policy.h"
 #include "replay/anchor_check.h"
-#include "replay/policy.h"
 #include "replay/reported.h"
 
 int krc_job_open(struct krc_replay_job *job, struct krc_replay_run *run, size_t number,
@@ -73,10 +72,8 @@ static int conclude(struct krc_replay_job *job, struct krc_partition_writer *wri
         KRC_OPTIONAL(job->run->protocol->postpone, job, writer, error) == 1)
         return KRC_OK;
     result.was_loss_reported = krc_losses_were_reported(job->run, &result);
-    if (h != NULL) {
+    if (h != NULL)
         leave_health(writer, &result);
-        krc_writer_leave_policy(writer);
-    }
     if (h != NULL && rc == KRC_E_INTERRUPTED && writer->run->state == KRC_RUN_STOPPED &&
         result.topic != NULL)
         krc_run_note(
@@ -247,7 +244,6 @@ static int attach_health(struct krc_replay_job *job, struct krc_topic *topic,
     h->start = writer->start;
     h->until = writer->until;
     h->writer = writer;
-    krc_health_forget_policy(h);
     writer->health = h;
     topic->is_wanted |= !job->run->options->join; /* so that metadata tells of its deletion */
     krc_health_step(h, KRC_HEALTH_ON_BEGUN, NULL);

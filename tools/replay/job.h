@@ -40,6 +40,10 @@ struct krc_replay_job {
     int64_t renew_ms; /* for a member: when to renew the group's offsets next, or 0 */
     /* When to restart partitions that were fenced, or whose commit lacks files; 0: none. */
     int64_t retake_ms;
+    /* For a member: the archived topics that it does not read, and when to list them again. */
+    struct krc_unread_topic *unread;
+    size_t unread_count;
+    int64_t unread_due_ms;
 };
 
 /* Opens a job.  It is safe to call krc_job_close whatever the result. */
@@ -131,5 +135,13 @@ void krc_job_heal(struct krc_replay_job *job, int64_t now_ms);
 /* With --follow: finishes files that have had no records for rotate.idle.ms.  Call it often. */
 int krc_job_finish_idle_files(struct krc_replay_job *job, int64_t now_ms,
                               krc_error *error) KRC_MUST_USE;
+
+/* ---- replay/unread_topics.c ------------------------------------------------------------------ */
+
+/* For a member with --follow: stores that an archived topic has become compacted, although other members
+ * read it now.  Call it often, and call krc_job_forget_unread_topics before the client is closed. */
+int krc_job_watch_unread_topics(struct krc_replay_job *job, int64_t now_ms,
+                                krc_error *error) KRC_MUST_USE;
+void krc_job_forget_unread_topics(struct krc_replay_job *job);
 
 #endif

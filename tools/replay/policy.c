@@ -105,24 +105,24 @@ int krc_writer_store_policy(struct krc_partition_writer *w, krc_error *error)
     return KRC_OK;
 }
 
-/* Brokers log each denied request, so a refusal is kept longer. */
-static void ask_again(struct krc_partition_query *query, const struct krc_replay_run *run,
-                      struct krc_client *client, int64_t now_ms)
+int64_t krc_policy_refresh_ms(const krc_config *config)
 {
-    if (query->state == KRC_QUERY_OPEN || query->state == KRC_QUERY_SENT)
-        return;
-    int64_t age_ms = now_ms - krc_greatest(query->asked_ms, query->topic->cleanup_ms);
-    if (age_ms < krc_greatest(run->config->metadata_max_age_ms, REFRESH_MS_MIN) ||
-        (query->topic->cleanup == KRC_CLEANUP_REFUSED && age_ms < KRC_REFUSAL_KEPT_MS))
-        return;
-    krc_query_drop(query);
-    krc_query_ask(&client->cluster.queries, query);
+    return krc_greatest(config->metadata_max_age_ms, REFRESH_MS_MIN);
 }
 
+/* Brokers log each denied request, so a refusal is kept longer. */
 void krc_writer_refresh_policy(struct krc_partition_writer *w, int64_t now_ms)
 {
-    if (w->policy.topic != NULL && w->run->output.kind.target != NULL)
-        ask_again(&w->policy, w->run, w->client, now_ms);
+    const struct krc_topic *topic = w->policy.topic;
+    if (topic == NULL || w->run->output.kind.target == NULL || w->policy.state == KRC_QUERY_OPEN ||
+        w->policy.state == KRC_QUERY_SENT)
+        return;
+    int64_t age_ms = now_ms - krc_greatest(w->policy.asked_ms, topic->cleanup_ms);
+    if (age_ms < krc_policy_refresh_ms(w->run->config) ||
+        (topic->cleanup == KRC_CLEANUP_REFUSED && age_ms < KRC_REFUSAL_KEPT_MS))
+        return;
+    krc_query_drop(&w->policy);
+    krc_query_ask(&w->client->cluster.queries, &w->policy);
 }
 
 void krc_writer_forget_policy(struct krc_partition_writer *w)
@@ -136,41 +136,4 @@ void krc_writer_forget_policy(struct krc_partition_writer *w)
     krc_query_drop(&w->policy);
     if (w->policy.topic->cleanup == KRC_CLEANUP_UNKNOWN)
         krc_query_ask(&w->client->cluster.queries, &w->policy);
-}
-
-/* ---- Partitions that a member has given up --------------------------------------------------- */
-
-/* With journals, the next member writes to the same archive, and keeps its policy in step. */
-void krc_writer_leave_policy(const struct krc_partition_writer *w)
-{
-    const struct krc_output *out = &w->run->output;
-    if (out->options.join && out->journals == NULL && out->kind.target != NULL &&
-        w->stored_policy != KRC_POLICY_COMPACT && w->health->result.topic != NULL)
-        w->health->policy = (struct krc_partition_query){KRC_QUERY_CLEANUP, w->health->topic,
-                                                         .partition = w->place.partition};
-}
-
-void krc_health_forget_policy(struct krc_health *h)
-{
-    krc_query_drop(&h->policy);
-    h->policy.topic = NULL;
-}
-
-/* One flush for each call leaves time for heartbeats.  Any partition's policy protects the whole topic. */
-int krc_follow_left_policies(struct krc_health *list, struct krc_client *client, int64_t now_ms,
-                             krc_error *error)
-{
-    for (struct krc_health *h = list; h != NULL; h = h->next) {
-        if (h->policy.topic == NULL || krc_is_other_topic(&h->topic->id, &h->place.topic_id))
-            continue;
-        if (h->topic->cleanup == KRC_CLEANUP_COMPACT) {
-            struct krc_policy_key key = {h->place.topic, h->place.partition, h->result.history};
-            krc_health_forget_policy(h);
-            return krc_committer_store_policy(&h->run->committer, &key, KRC_POLICY_COMPACT, error);
-        }
-        if (h->policy.last_error != 0) /* the topic may be deleted, so the next attempt can wait */
-            krc_query_drop(&h->policy);
-        ask_again(&h->policy, h->run, client, now_ms);
-    }
-    return KRC_OK;
 }

@@ -16,7 +16,8 @@ int krc_writer_load_policy(struct krc_partition_writer *writer, krc_error *error
 /* Call it before each item is written.  A history without any key counts as "delete". */
 void krc_writer_note_keys(struct krc_partition_writer *writer, const struct krc_item *item);
 
-/* Makes a follower ask the broker again, every metadata.max.age.ms. */
+/* Makes a follower ask the broker again, every krc_policy_refresh_ms: metadata.max.age.ms, or a second. */
+int64_t krc_policy_refresh_ms(const krc_config *config);
 void krc_writer_refresh_policy(struct krc_partition_writer *writer, int64_t now_ms);
 
 /* Returns the policy that the next commit stores; KRC_POLICY_UNKNOWN: nothing. */
@@ -33,14 +34,5 @@ int krc_writer_store_policy(struct krc_partition_writer *writer, krc_error *erro
 
 /* Forgets the stored policy, because a new history begins. */
 void krc_writer_forget_policy(struct krc_partition_writer *writer);
-
-/*
- * A member's own archive keeps the files of a partition that it no longer reads.  So from the end of
- * a writer until the next one begins, the partition's health watches for the topic to become compacted.
- */
-void krc_writer_leave_policy(const struct krc_partition_writer *writer);
-void krc_health_forget_policy(struct krc_health *health);
-int krc_follow_left_policies(struct krc_health *list, struct krc_client *client, int64_t now_ms,
-                             krc_error *error) KRC_MUST_USE;
 
 #endif
