@@ -37,8 +37,19 @@ static int fail_io(struct krc_store *store, krc_error *error, const char *doing)
                     sqlite3_errmsg(store->db));
 }
 
+/* SQLite's own check also reports a page for which it had no memory. */
+static bool lacked_memory(const char *finding)
+{
+    static const char label[] = "unable to get the page. error code=";
+    const char *at = finding == NULL ? NULL : strstr(finding, label);
+    return at != NULL && strtol(at + strlen(label), NULL, 10) == SQLITE_NOMEM;
+}
+
 int krc_store_fail_damaged(struct krc_store *store, krc_error *error, const char *finding)
 {
+    if (lacked_memory(finding))
+        return krc_fail(error, KRC_E_NOMEM, "out of memory: cannot check the offset store %s",
+                        store->path);
     const char *newline = finding == NULL ? NULL : strrchr(finding, '\n');
     return krc_fail(error, KRC_E_STORE,
                     "the offset store %s is damaged (%s); restore it from a backup, or recover "
