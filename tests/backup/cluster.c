@@ -185,6 +185,12 @@ static void lose_coordinators(void)
     world_fail(KRC_API_FIND_COORDINATOR, -1, KRC_KAFKA_COORDINATOR_NOT_AVAILABLE, 1000);
 }
 
+/* The next so many DescribeConfigs requests have to be repeated. */
+static void delay_settings(void)
+{
+    world_fail(KRC_API_DESCRIBE_CONFIGS, -1, KRC_KAFKA_REQUEST_TIMED_OUT, (int)number());
+}
+
 static void remove_mark(void)
 {
     partition()->restore_mark[0] = '\0';
@@ -392,6 +398,7 @@ static void obey(char *line)
                  {"unload", unload},
                  {"deny-probes", deny_probes},
                  {"no-coordinators", lose_coordinators},
+                 {"delay-settings", delay_settings},
                  {"unmark", remove_mark},
                  {"restore-mark", restore_mark},
                  {"mark", mark},

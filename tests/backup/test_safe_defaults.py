@@ -22,6 +22,10 @@ def prune(archive: Path, *more: object, status: int = 0) -> str:
     return krc("prune", archive, "--before", "@now", "--execute", "-q", *more, status=status).stderr
 
 
+def plan_for(archive: Path, topic: str) -> subprocess.CompletedProcess[str]:
+    return krc("prune", archive, "-t", topic, "--before", "@now", "-J", status=None)
+
+
 def count_records(archive: Path, topic: str) -> int:
     return len(krc("read", "-d", archive, "-t", topic, "-q", status=0).stdout.split())
 
@@ -72,6 +76,31 @@ def test_a_replay_stores_the_policy(s: Scene, flags: list[str], *, has_journals:
     assert count_records(s.archive, "b") == 4
 
 
+@pytest.mark.parametrize("more", ["", "--follow -c {count}", "--join -gg"])
+def test_a_replay_waits_for_a_late_policy(s: Scene, more: str) -> None:
+    def plan_after_replay(policy: str, count: int) -> subprocess.CompletedProcess[str]:
+        s.cluster.configure("a", "cleanup.policy", policy)
+        for _ in range(4):
+            s.produce_everywhere()
+        s.source.tell("delay-settings 2")
+        how = "-ta", "--rotate", 1, *more.format(count=count).split()
+        krc("replay", "-b", s.source.address, "--to", s.archive, *how, status=0)
+        return plan_for(s.archive, "a")
+
+    plan = plan_after_replay("delete", 4)
+    assert plan.stdout and plan.returncode == 0
+    assert "it is compacted" in plan_after_replay("compact", 8).stderr
+
+
+def test_a_policy_that_never_arrives_is_not_trusted(s: Scene) -> None:
+    s.cluster.configure("a", "cleanup.policy", "delete")
+    replay(s, "--rotate", 1)
+    s.cluster.produce(A0, "mn")
+    s.source.tell("delay-settings 100000")
+    replay(s, "--rotate", 1, "-Xdefault.api.timeout.ms=1000")
+    assert "--not-compacted" in prune(s.archive, "-ta", status=3)
+
+
 def test_a_member_stores_the_policy_of_an_idle_partition(s: Scene) -> None:
     def plan_after_replay(status: int) -> str:
         replay(s, "--rotate", 1, "--join", "-gg")
@@ -89,17 +118,14 @@ def test_a_member_stores_the_policy_of_an_idle_partition(s: Scene) -> None:
 
 @pytest.mark.parametrize("more", [[], ["--join", "-gg"]])
 def test_a_follower_notices_that_a_topic_becomes_compacted(s: Scene, more: list[str]) -> None:
-    def plan() -> subprocess.CompletedProcess[str]:
-        return krc("prune", s.archive, "--before", "@now", "-J", status=None)
-
     s.cluster.configure("a", "cleanup.policy", "delete")
     how = "-ta", "--rotate", 1, "--follow", "-Xmetadata.max.age.ms=500", "-Xcommit.max.delay.ms=100"
     s.produce_everywhere()
     follower = start("replay", "-b", s.source.address, "--to", s.archive, *how, *more)
     s.callback(lambda: (follower.kill(), follower.communicate()))
-    wait_until("files that would expire", lambda: plan().stdout)
+    wait_until("files that would expire", lambda: plan_for(s.archive, "a").stdout)
     s.cluster.configure("a", "cleanup.policy", "compact")
-    wait_until("the new policy", lambda: "it is compacted" in plan().stderr)
+    wait_until("the new policy", lambda: "it is compacted" in plan_for(s.archive, "a").stderr)
 
 
 def join_in_turn(s: Scene, archive: Path) -> None:
@@ -109,10 +135,6 @@ def join_in_turn(s: Scene, archive: Path) -> None:
     turns = "-Xpartition.assignment.strategy=roundrobin"
     member = start("replay", "-b", s.source.address, "--to", archive, *how, *fast, turns)
     s.callback(lambda: (member.kill(), member.communicate()))
-
-
-def plan_for(archive: Path, topic: str) -> subprocess.CompletedProcess[str]:
-    return krc("prune", archive, "-t", topic, "--before", "@now", "-J", status=None)
 
 
 def test_a_member_watches_a_topic_that_it_has_given_up(s: Scene, tmp_path: Path) -> None:

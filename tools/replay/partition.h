@@ -67,7 +67,7 @@ struct krc_partition_writer {
     int64_t history_begun_commit;
     int64_t lost_until;             /* the offset at which this history's last loss ends */
     int64_t plain_from, earlier_to; /* as in struct krc_durable */
-    /* Fetches the topic's cleanup.policy, which a prune needs; no commit waits for it. */
+    /* Fetches the topic's cleanup.policy, which a prune needs. */
     struct krc_partition_query policy;
     /* The cleanup.policy that is stored for the current history. */
     enum krc_stored_policy stored_policy;

@@ -325,6 +325,7 @@ static bool must_store_start(const struct krc_partition_writer *writer, const st
 /* Writes an item, with the commits that are due before and after it. */
 static int take(struct krc_partition_writer *writer, struct krc_item *item, krc_error *error)
 {
+    krc_writer_await_policy(writer);
     begin_turn(writer);
     if (writer->history.number != writer->sink.at.history) {
         krc_sink_close(&writer->sink);

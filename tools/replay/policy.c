@@ -7,7 +7,7 @@
 
 #include "consumer/driver/client.h"
 
-enum { REFRESH_MS_MIN = 1000 };
+enum { REFRESH_MS_MIN = 1000, PATIENCE_MS = 10000 };
 
 int krc_writer_load_policy(struct krc_partition_writer *w, krc_error *error)
 {
@@ -19,6 +19,30 @@ int krc_writer_load_policy(struct krc_partition_writer *w, krc_error *error)
     w->stored_policy = (enum krc_stored_policy)policy;
     w->may_have_keys = policy != KRC_POLICY_DELETE && w->history.base.delivered > 0;
     return KRC_OK;
+}
+
+static bool is_asking(const struct krc_partition_writer *w)
+{
+    return w->policy.state == KRC_QUERY_OPEN || w->policy.state == KRC_QUERY_SENT;
+}
+
+static bool awaits_policy(const struct krc_partition_writer *w)
+{
+    return is_asking(w) && w->policy.topic->cleanup == KRC_CLEANUP_UNKNOWN &&
+           w->policy.topic->error_code == 0 && !w->run->is_policy_overdue &&
+           !krc_run_is_stopped(w->run);
+}
+
+void krc_writer_await_policy(struct krc_partition_writer *w)
+{
+    if (!awaits_policy(w))
+        return;
+    int64_t late_ms = krc_loop_now_ms() + krc_least(w->run->config->api_timeout_ms, PATIENCE_MS);
+    do {
+        krc_loop_wait(w->client->loop, krc_loop_now_ms() + KRC_REPLAY_LOOK_MS);
+        if (krc_loop_now_ms() >= late_ms)
+            w->run->is_policy_overdue = true;
+    } while (awaits_policy(w));
 }
 
 static enum krc_stored_policy policy_in_cluster(const struct krc_partition_writer *w)
@@ -52,13 +76,11 @@ void krc_writer_note_keys(struct krc_partition_writer *w, const struct krc_item 
 /* If no broker tells: without keys, a prune cannot delete a key's only value, whatever the policy is. */
 static enum krc_stored_policy policy_of_records(const struct krc_partition_writer *w)
 {
-    bool awaits_answer = w->policy.topic != NULL && w->policy.topic->cleanup == KRC_CLEANUP_UNKNOWN;
     if (!w->has_new_records)
         return KRC_POLICY_UNKNOWN;
     if (!w->may_have_keys)
         return KRC_POLICY_DELETE;
-    return w->stored_policy == KRC_POLICY_DELETE && !awaits_answer ? KRC_POLICY_UNCONFIRMED
-                                                                   : KRC_POLICY_UNKNOWN;
+    return w->stored_policy == KRC_POLICY_DELETE ? KRC_POLICY_UNCONFIRMED : KRC_POLICY_UNKNOWN;
 }
 
 /* A backup saves the topic's settings, so it stores "delete" only in place of "compact". */
@@ -114,8 +136,7 @@ int64_t krc_policy_refresh_ms(const krc_config *config)
 void krc_writer_refresh_policy(struct krc_partition_writer *w, int64_t now_ms)
 {
     const struct krc_topic *topic = w->policy.topic;
-    if (topic == NULL || w->run->output.kind.target == NULL || w->policy.state == KRC_QUERY_OPEN ||
-        w->policy.state == KRC_QUERY_SENT)
+    if (topic == NULL || w->run->output.kind.target == NULL || is_asking(w))
         return;
     int64_t age_ms = now_ms - krc_greatest(w->policy.asked_ms, topic->cleanup_ms);
     if (age_ms < krc_policy_refresh_ms(w->run->config) ||

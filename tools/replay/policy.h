@@ -13,11 +13,19 @@
  */
 int krc_writer_load_policy(struct krc_partition_writer *writer, krc_error *error) KRC_MUST_USE;
 
+/*
+ * Waits for the broker's first answer about the topic, so that records are committed together with their
+ * policy.  It runs the loop.  After one wait in vain, the run waits no more, and does without the answer.
+ */
+void krc_writer_await_policy(struct krc_partition_writer *writer);
+
 /* Call it before each item is written.  A history without any key counts as "delete". */
 void krc_writer_note_keys(struct krc_partition_writer *writer, const struct krc_item *item);
 
-/* Makes a follower ask the broker again, every krc_policy_refresh_ms: metadata.max.age.ms, or a second. */
+/* Returns how long a follower trusts an answer: metadata.max.age.ms, but at least a second. */
 int64_t krc_policy_refresh_ms(const krc_config *config);
+
+/* Asks the broker again if its answer is older than that. */
 void krc_writer_refresh_policy(struct krc_partition_writer *writer, int64_t now_ms);
 
 /* Returns the policy that the next commit stores; KRC_POLICY_UNKNOWN: nothing. */
