@@ -185,9 +185,10 @@ static void lose_coordinators(void)
     world_fail(KRC_API_FIND_COORDINATOR, -1, KRC_KAFKA_COORDINATOR_NOT_AVAILABLE, 1000);
 }
 
-/* The next so many DescribeConfigs requests have to be repeated. */
+/* The next so many DescribeConfigs requests have to be repeated.  Earlier faults end. */
 static void delay_settings(void)
 {
+    memset(world.faults, 0, sizeof world.faults);
     world_fail(KRC_API_DESCRIBE_CONFIGS, -1, KRC_KAFKA_REQUEST_TIMED_OUT, (int)number());
 }
 

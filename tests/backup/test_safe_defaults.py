@@ -9,9 +9,10 @@ import logs
 import pytest
 from model import NOW_MS
 from processes import wait_until
-from scene import Scene, krc, start
+from scene import Scene, finish, krc, start
 
 A0, A1, B0 = ("a", 0), ("a", 1), ("b", 0)
+COMPACTED = "pruning: it is compacted"  # and not "does not know whether it is compacted"
 
 
 def replay(s: Scene, *more: object) -> None:
@@ -72,7 +73,7 @@ def test_a_replay_stores_the_policy(s: Scene, flags: list[str], *, has_journals:
     replay(s, "--rotate", 1)
     assert not prune(s.archive, "-t", "a", *flags)
     assert count_records(s.archive, "a") <= 4
-    assert "it is compacted" in prune(s.archive, *flags)
+    assert COMPACTED in prune(s.archive, *flags)
     assert count_records(s.archive, "b") == 4
 
 
@@ -89,7 +90,7 @@ def test_a_replay_waits_for_a_late_policy(s: Scene, more: str) -> None:
 
     plan = plan_after_replay("delete", 4)
     assert plan.stdout and plan.returncode == 0
-    assert "it is compacted" in plan_after_replay("compact", 8).stderr
+    assert COMPACTED in plan_after_replay("compact", 8).stderr
 
 
 def test_a_policy_that_never_arrives_is_not_trusted(s: Scene) -> None:
@@ -99,6 +100,40 @@ def test_a_policy_that_never_arrives_is_not_trusted(s: Scene) -> None:
     s.source.tell("delay-settings 100000")
     replay(s, "--rotate", 1, "-Xdefault.api.timeout.ms=1000")
     assert "--not-compacted" in prune(s.archive, "-ta", status=3)
+
+
+def replay_until_it_awaits_the_policy(s: Scene, *more: object) -> subprocess.Popen[str]:
+    def responses_once_fetched() -> int:
+        responses, fetched = map(int, s.source.tell("count").split())
+        return responses if fetched > 0 else 0
+
+    s.cluster.produce(B0, "mn")
+    s.source.tell("delay-settings 100000")
+    how = "-tb", "--rotate", 1, "-Xretry.backoff.ms=10", "-Xretry.backoff.max.ms=10", *more
+    running = start("replay", "-b", s.source.address, "--to", s.archive, *how)
+    s.callback(lambda: (running.kill(), running.communicate()))
+    responses = wait_until("the records", responses_once_fetched)
+    wait_until("more retries", lambda: responses_once_fetched() > responses + 4)
+    return running
+
+
+def test_a_stop_leaves_time_for_the_policy(s: Scene) -> None:
+    running = replay_until_it_awaits_the_policy(s, "--follow")
+    running.terminate()
+    s.source.tell("delay-settings 25")
+    finish(running)
+    assert COMPACTED in plan_for(s.archive, "b").stderr
+
+
+def test_a_late_policy_is_not_taken_from_a_recreated_topic(s: Scene) -> None:
+    running = replay_until_it_awaits_the_policy(s)
+    s.cluster.delete("b")
+    s.cluster.create("b")
+    s.cluster.configure("b", "cleanup.policy", "delete")
+    s.source.tell("delay-settings 0")
+    finish(running)
+    plan = plan_for(s.archive, "b")
+    assert not plan.stdout and "--not-compacted" in plan.stderr
 
 
 def test_a_member_stores_the_policy_of_an_idle_partition(s: Scene) -> None:
@@ -113,7 +148,7 @@ def test_a_member_stores_the_policy_of_an_idle_partition(s: Scene) -> None:
     s.source.tell("grant")
     assert not plan_after_replay(0)
     s.cluster.configure("a", "cleanup.policy", "compact")
-    assert "it is compacted" in plan_after_replay(0)
+    assert COMPACTED in plan_after_replay(0)
 
 
 @pytest.mark.parametrize("more", [[], ["--join", "-gg"]])
@@ -125,7 +160,7 @@ def test_a_follower_notices_that_a_topic_becomes_compacted(s: Scene, more: list[
     s.callback(lambda: (follower.kill(), follower.communicate()))
     wait_until("files that would expire", lambda: plan_for(s.archive, "a").stdout)
     s.cluster.configure("a", "cleanup.policy", "compact")
-    wait_until("the new policy", lambda: "it is compacted" in plan_for(s.archive, "a").stderr)
+    wait_until("the new policy", lambda: COMPACTED in plan_for(s.archive, "a").stderr)
 
 
 def join_in_turn(s: Scene, archive: Path) -> None:
@@ -147,7 +182,7 @@ def test_a_member_watches_a_topic_that_it_has_given_up(s: Scene, tmp_path: Path)
     join_in_turn(s, second := tmp_path / "second")
     wait_until("the handover", lambda: s.produce_everywhere() or any(second.glob("c-0.*")))
     s.cluster.configure("c", "cleanup.policy", "compact")
-    wait_until("the new policy", lambda: "it is compacted" in plan_for(s.archive, "c").stderr)
+    wait_until("the new policy", lambda: COMPACTED in plan_for(s.archive, "c").stderr)
 
 
 def test_a_member_watches_a_topic_of_its_earlier_run(s: Scene, tmp_path: Path) -> None:
@@ -162,7 +197,7 @@ def test_a_member_watches_a_topic_of_its_earlier_run(s: Scene, tmp_path: Path) -
     wait_until("the first member", lambda: s.produce_everywhere() or any(first.glob("b-0.*")))
     s.cluster.configure("b", "cleanup.policy", "compact")
     join_in_turn(s, s.archive)
-    wait_until("the new policy", lambda: "it is compacted" in plan_for(s.archive, "b").stderr)
+    wait_until("the new policy", lambda: COMPACTED in plan_for(s.archive, "b").stderr)
 
 
 @pytest.mark.parametrize("has_journals", [False, True])
@@ -196,7 +231,7 @@ def test_a_prune_asks_the_cluster_of_a_file(s: Scene) -> None:
     s.produce_everywhere("mn")
     replay(s, "--rotate", 1)
     s.cluster.configure("a", "cleanup.policy", "compact")
-    assert "it is compacted" in prune(s.archive, "-t", "a", *name_in_file(s, s.source.address))
+    assert COMPACTED in prune(s.archive, "-t", "a", *name_in_file(s, s.source.address))
     gone = name_in_file(s, "127.0.0.1:1")
     assert "add -X bootstrap.servers=" in prune(s.archive, *gone, status=1)
     assert not prune(s.archive, "-t", "a", *gone, "-X", "bootstrap.servers=")

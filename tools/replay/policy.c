@@ -7,7 +7,7 @@
 
 #include "consumer/driver/client.h"
 
-enum { REFRESH_MS_MIN = 1000, PATIENCE_MS = 10000 };
+enum { REFRESH_MS_MIN = 1000, PATIENCE_MS = 10000, STOP_PATIENCE_MS = 2000 };
 
 int krc_writer_load_policy(struct krc_partition_writer *w, krc_error *error)
 {
@@ -26,23 +26,46 @@ static bool is_asking(const struct krc_partition_writer *w)
     return w->policy.state == KRC_QUERY_OPEN || w->policy.state == KRC_QUERY_SENT;
 }
 
-static bool awaits_policy(const struct krc_partition_writer *w)
+static bool awaits_answer(const struct krc_partition_writer *w)
 {
     return is_asking(w) && w->policy.topic->cleanup == KRC_CLEANUP_UNKNOWN &&
-           w->policy.topic->error_code == 0 && !w->run->is_policy_overdue &&
-           !krc_run_is_stopped(w->run);
+           w->policy.topic->error_code == 0;
+}
+
+/* Runs the loop once, unless the wait is over.  A stop leaves a sound broker the time to answer. */
+static bool wait_for_broker(struct krc_partition_writer *w, int64_t began_ms)
+{
+    int64_t now_ms = krc_loop_now_ms();
+    int64_t patience_ms = krc_run_is_stopped(w->run) ? STOP_PATIENCE_MS : PATIENCE_MS;
+    if (now_ms - began_ms >= krc_least(patience_ms, w->run->config->api_timeout_ms)) {
+        w->run->is_policy_overdue = true;
+        return false;
+    }
+    krc_loop_wait(w->client->loop, now_ms + KRC_REPLAY_LOOK_MS);
+    return true;
+}
+
+/* A topic may have been recreated between its fetch and the answer, which only later metadata shows. */
+static bool confirm_topics(struct krc_partition_writer *w, int64_t began_ms)
+{
+    struct krc_metadata *metadata = &w->client->cluster.metadata;
+    int64_t answered_ms = metadata->link->now_ms;
+    krc_metadata_want(metadata);
+    while (metadata->asked_at_ms < answered_ms)
+        if (!wait_for_broker(w, began_ms))
+            return false;
+    return w->policy.topic->error_code == 0;
 }
 
 void krc_writer_await_policy(struct krc_partition_writer *w)
 {
-    if (!awaits_policy(w))
+    if (!awaits_answer(w) || w->run->is_policy_overdue)
         return;
-    int64_t late_ms = krc_loop_now_ms() + krc_least(w->run->config->api_timeout_ms, PATIENCE_MS);
-    do {
-        krc_loop_wait(w->client->loop, krc_loop_now_ms() + KRC_REPLAY_LOOK_MS);
-        if (krc_loop_now_ms() >= late_ms)
-            w->run->is_policy_overdue = true;
-    } while (awaits_policy(w));
+    int64_t began_ms = krc_loop_now_ms();
+    while (awaits_answer(w) && wait_for_broker(w, began_ms))
+        krc_metadata_refresh(&w->client->cluster.metadata); /* the topic may be deleted */
+    if (!confirm_topics(w, began_ms) && w->policy.topic->cleanup == KRC_CLEANUP_DELETE)
+        w->policy.topic->cleanup = KRC_CLEANUP_UNKNOWN;
 }
 
 static enum krc_stored_policy policy_in_cluster(const struct krc_partition_writer *w)

@@ -15,7 +15,7 @@ int krc_writer_load_policy(struct krc_partition_writer *writer, krc_error *error
 
 /*
  * Waits for the broker's first answer about the topic, so that records are committed together with their
- * policy.  It runs the loop.  After one wait in vain, the run waits no more, and does without the answer.
+ * policy.  It runs the loop.  After one wait in vain, the run waits no more, and writes without the answer.
  */
 void krc_writer_await_policy(struct krc_partition_writer *writer);
 
