@@ -213,9 +213,10 @@ enum {
  * outside of SMALL_MASK. */
 static inline struct number small_varint(const uint8_t *p)
 {
-    if (p[0] < 0x80)
-        return (struct number){p + 1, p[0]};
-    return (struct number){p + 2, p[0] - 0x80u + ((uint64_t)p[1] << 7)};
+    struct number n = {p + 1, p[0]};
+    if (n.raw >= 0x80)
+        n.raw += ((uint64_t)*n.next++ << 7) - 0x80;
+    return n;
 }
 
 static inline struct krc_bytes small_view(struct number len)
@@ -262,9 +263,9 @@ read_small(const struct base *base, const uint8_t *p, const uint8_t *end, struct
 }
 
 /* Parses the small records at the start of a batch, and returns their number.  It is not inlined,
- * because the loop needs all registers. */
-__attribute__((noinline)) static int32_t view_small(struct krc_records *records,
-                                                    struct krc_record *views, int32_t most)
+ * because the loop needs all registers.  It is aligned, because its speed depends on its address. */
+__attribute__((noinline, aligned(64))) static int32_t
+view_small(struct krc_records *records, struct krc_record *views, int32_t most)
 {
     const struct base base = base_of(&records->header);
     const uint8_t *p = records->start, *end = records->end;
