@@ -18,6 +18,7 @@ static void (*tell_ports)(enum krc_api_name api, void *response);
 static struct krc_listed_transaction ongoing[ONGOING_MAX];
 static int ongoing_count, responses;
 static int64_t fetched_bytes;
+static bool is_metadata_useless;
 static struct {
     int process, signal, countdown;
 } trap;
@@ -51,6 +52,8 @@ static void edit_response(enum krc_api_name api, void *response)
     if (api == KRC_API_METADATA && world.denies_cluster && world.cluster_id != NULL &&
         strstr(world.cluster_id, "redpanda") != NULL)
         ((struct krc_metadata_response *)response)->cluster_authorized_operations = INT32_MIN;
+    if (api == KRC_API_METADATA && is_metadata_useless)
+        ((struct krc_metadata_response *)response)->broker_count = 0;
     responses++;
     if (trap.countdown > 0 && --trap.countdown == 0)
         kill(trap.process, trap.signal);
@@ -190,6 +193,11 @@ static void delay_settings(void)
 {
     memset(world.faults, 0, sizeof world.faults);
     world_fail(KRC_API_DESCRIBE_CONFIGS, -1, KRC_KAFKA_REQUEST_TIMED_OUT, (int)number());
+}
+
+static void spoil_metadata(void)
+{
+    is_metadata_useless = true;
 }
 
 static void remove_mark(void)
@@ -400,6 +408,7 @@ static void obey(char *line)
                  {"deny-probes", deny_probes},
                  {"no-coordinators", lose_coordinators},
                  {"delay-settings", delay_settings},
+                 {"spoil-metadata", spoil_metadata},
                  {"unmark", remove_mark},
                  {"restore-mark", restore_mark},
                  {"mark", mark},

@@ -13,6 +13,7 @@ The lines of cluster.c, in which PLACE is a topic and a partition:
     roll-back PLACE END LEADER-EPOCH    restore-mark PLACE [TEXT]
     shrink (to one broker)    dictate-replicas    replicas TOPIC (that its creator asked for)
     deny-cluster    deny-offsets    deny-commits    delay-settings TIMES (DescribeConfigs fails)
+    spoil-metadata (it lists no brokers from now on)
     redpanda    fence PLACE (the offset that Redpanda hides)
     topic-ids 0|1 (in the protocol)    topic-id TOPIC NUMBER (0: none)
     deny Read|DescribeConfigs|Describe TOPIC    grant (that, and the right on the cluster)

@@ -136,6 +136,18 @@ def test_a_late_policy_is_not_taken_from_a_recreated_topic(s: Scene) -> None:
     assert not plan.stdout and "--not-compacted" in plan.stderr
 
 
+def test_late_policies_are_not_trusted_without_later_metadata(s: Scene) -> None:
+    for topic in "a", "b":
+        s.cluster.configure(topic, "cleanup.policy", "delete")
+    s.produce_everywhere("mn")
+    running = replay_until_it_awaits_the_policy(s, "-ta", "-Xdefault.api.timeout.ms=2000")
+    s.source.tell("spoil-metadata")
+    s.source.tell("delay-settings 0")
+    finish(running)
+    assert not plan_for(s.archive, "a").stdout and not plan_for(s.archive, "b").stdout
+    assert count_records(s.archive, "a") + count_records(s.archive, "b") > 0
+
+
 def test_a_member_stores_the_policy_of_an_idle_partition(s: Scene) -> None:
     def plan_after_replay(status: int) -> str:
         replay(s, "--rotate", 1, "--join", "-gg")

@@ -45,34 +45,38 @@ static bool wait_for_broker(struct krc_partition_writer *w, int64_t began_ms)
     return true;
 }
 
-/* A topic may have been recreated between its fetch and the answer, which only later metadata shows. */
-static bool confirm_topics(struct krc_partition_writer *w, int64_t began_ms)
+/* A topic may have been recreated between its fetch and a late answer, which only later metadata shows. */
+static bool is_answer_doubted(const struct krc_partition_writer *w)
 {
-    struct krc_metadata *metadata = &w->client->cluster.metadata;
-    int64_t answered_ms = metadata->link->now_ms;
-    krc_metadata_want(metadata);
-    while (metadata->asked_at_ms < answered_ms)
-        if (!wait_for_broker(w, began_ms))
-            return false;
-    return w->policy.topic->error_code == 0;
+    const struct krc_topic *topic = w->policy.topic;
+    if (topic == NULL || topic->cleanup != KRC_CLEANUP_DELETE ||
+        w->stored_policy == KRC_POLICY_DELETE)
+        return false;
+    return topic->error_code != 0 || (w->run->is_policy_overdue &&
+                                      w->client->cluster.metadata.asked_at_ms < topic->cleanup_ms);
 }
 
 void krc_writer_await_policy(struct krc_partition_writer *w)
 {
+    if (is_answer_doubted(w))
+        krc_metadata_refresh(&w->client->cluster.metadata);
     if (!awaits_answer(w) || w->run->is_policy_overdue)
         return;
+    struct krc_metadata *metadata = &w->client->cluster.metadata;
     int64_t began_ms = krc_loop_now_ms();
     while (awaits_answer(w) && wait_for_broker(w, began_ms))
-        krc_metadata_refresh(&w->client->cluster.metadata); /* the topic may be deleted */
-    if (!confirm_topics(w, began_ms) && w->policy.topic->cleanup == KRC_CLEANUP_DELETE)
-        w->policy.topic->cleanup = KRC_CLEANUP_UNKNOWN;
+        krc_metadata_refresh(metadata); /* the topic may be deleted */
+    int64_t answered_ms = metadata->link->now_ms;
+    krc_metadata_want(metadata);
+    while (metadata->asked_at_ms < answered_ms && wait_for_broker(w, began_ms))
+        ;
 }
 
 static enum krc_stored_policy policy_in_cluster(const struct krc_partition_writer *w)
 {
     const struct krc_topic *topic = w->policy.topic;
     const struct krc_commit_position point = krc_tracker_point(&w->tracker);
-    if (topic == NULL || krc_is_other_topic(&topic->id, &point.topic_id))
+    if (topic == NULL || krc_is_other_topic(&topic->id, &point.topic_id) || is_answer_doubted(w))
         return KRC_POLICY_UNKNOWN;
     return topic->cleanup == KRC_CLEANUP_COMPACT  ? KRC_POLICY_COMPACT
            : topic->cleanup == KRC_CLEANUP_DELETE ? KRC_POLICY_DELETE

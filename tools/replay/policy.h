@@ -15,7 +15,8 @@ int krc_writer_load_policy(struct krc_partition_writer *writer, krc_error *error
 
 /*
  * Waits for the broker's first answer about the topic, so that records are committed together with their
- * policy.  It runs the loop.  After one wait in vain, the run waits no more, and writes without the answer.
+ * policy, and then for metadata that confirms the topic's id.  It runs the loop.  After one wait in vain,
+ * the run waits no more.
  */
 void krc_writer_await_policy(struct krc_partition_writer *writer);
 

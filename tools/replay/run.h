@@ -79,7 +79,7 @@ struct krc_replay_run {
     _Atomic(enum krc_run_state) state;
     /* The group's coordinator does not respond, so no more offsets are sent to it. */
     atomic_bool group_unreachable;
-    /* A writer has waited in vain for its topic's cleanup.policy (replay/policy.h). */
+    /* A writer has waited in vain for a cleanup.policy or its confirmation (replay/policy.h). */
     atomic_bool is_policy_overdue;
     atomic_int notes; /* a bit for each note that was reported and must not be repeated */
     atomic_size_t caught_up_jobs;
