@@ -7,140 +7,12 @@
 #include "base/clock.h"
 #include "kafka/cluster/cluster.h"
 #include "output/policy.h"
-#include "replay/added.h"
+#include "replay/discovery.h"
 #include "replay/left_out.h"
 #include "replay/policy.h"
-#include "replay/starts.h"
 
 enum { QUIET_MS = 1000 }; /* following: commit after so long without data */
 enum { LAST_COMMITS_MS = 15000 };
-
-/* ---- Which partitions ----------------------------------------------------------------------- */
-
-static bool looks_for_more(const krc_replay_options *options)
-{
-    return options->follow && !options->join && options->wants != NULL;
-}
-
-/* The topics that are named, and all if there is a regular expression.  To recover only all: a
- * named one may be gone. */
-static int load_topics(struct krc_replay_run *run, struct krc_client *client, krc_error *error)
-{
-    const krc_replay_options *options = run->options;
-    size_t given = options->join ? options->topic_count : options->partition_count, count = 0;
-    const char **names = calloc(given + 1, sizeof *names);
-    if (names == NULL)
-        return krc_fail_nomem(error, given * sizeof *names);
-    for (size_t i = 0; i < given && !options->recover; i++) {
-        names[count] = options->join ? options->topics[i] : options->partitions[i].topic;
-        count += names[count][0] != '^';
-    }
-    int rc = krc_client_load_topics(client, names, count, error);
-    free(names);
-    if (rc >= 0 && count > 0 && count < given)
-        rc = krc_client_load_topics(client, NULL, 0, error);
-    return krc_advise_for(KRC_API_FETCH, rc, error);
-}
-
-static int refuse_unknown_partition(const struct krc_replay_partition *p, krc_error *error)
-{
-    return krc_fail(error, KRC_E_NOT_FOUND, "the cluster has no partition %s-%d", p->topic,
-                    (int)p->partition);
-}
-
-/* Each job checks the partitions: its broker may lag behind that of another job. */
-int krc_replay_connect(struct krc_replay_run *run, struct krc_client **client, krc_error *error)
-{
-    KRC_TRY(krc_client_open(client, run->config, NULL, NULL, krc_run_note_kind, run, error));
-    KRC_TRY(load_topics(run, *client, error));
-    for (size_t i = 0; i < run->options->partition_count; i++) {
-        const struct krc_replay_partition *p = &run->options->partitions[i];
-        if (krc_topic_with_partition(&(*client)->cluster.metadata, p->topic, p->partition) == NULL)
-            return refuse_unknown_partition(p, error);
-    }
-    return KRC_OK;
-}
-
-/* Ends the run, unless `rc` is no error: the whole job has failed, not one partition. */
-static void end_run(struct krc_replay_run *run, int rc, const krc_error *error)
-{
-    if (rc >= 0)
-        return;
-    krc_run_fail(run, rc, error);
-    krc_run_end(run);
-}
-
-/* Deals partitions out: all jobs agree, whenever one is found. */
-static bool is_mine(const struct krc_replay_job *job, const char *topic, int32_t partition)
-{
-    size_t hash = (size_t)partition;
-    while (*topic != '\0')
-        hash = hash * 31 + (unsigned char)*topic++;
-    return hash % job->run->jobs == job->number;
-}
-
-/* ---- The parts ------------------------------------------------------------------------------ */
-
-static void begin_partitions(struct krc_replay_job *job)
-{
-    const krc_replay_options *options = job->run->options;
-    krc_error error;
-    if (options->join)
-        end_run(job->run, krc_job_join_group(job, &error), &error);
-    if (looks_for_more(options))
-        end_run(job->run,
-                krc_discovery_open(&job->discovery, &job->client->cluster.metadata, NULL, false,
-                                   &error),
-                &error);
-    for (size_t i = 0; i < job->run->partition_count && job->run->state == KRC_RUN_GOES_ON; i++) {
-        const struct krc_replay_partition *p = &job->run->partitions[i];
-        struct krc_topic *topic =
-            krc_topic_with_partition(&job->client->cluster.metadata, p->topic, p->partition);
-        if (topic == NULL) /* it was deleted while the partition was postponed */
-            end_run(job->run, refuse_unknown_partition(p, &error), &error);
-        else if (is_mine(job, p->topic, p->partition))
-            krc_job_begin(job, topic, p->partition, krc_run_start_of(job->run, p), p->until, NULL);
-    }
-    if (!options->join)
-        end_run(job->run, krc_explain_starts_in_cluster(job, &error), &error);
-}
-
-/* One that has ended is not begun again. */
-static int begin_found(void *arg, struct krc_topic *topic, int32_t index, bool is_new,
-                       krc_error *error)
-{
-    struct krc_replay_job *job = arg;
-    const krc_replay_options *options = job->run->options;
-    struct krc_partition partition;
-    (void)is_new, (void)error;
-    if (!is_mine(job, topic->name, index) ||
-        krc_index_find(&job->begun, krc_partition_key(topic, index)) != NULL)
-        return KRC_OK;
-    krc_describe_partition(topic, index, &partition);
-    pthread_mutex_lock(&job->run->mutex);
-    bool is_wanted = options->wants(options->arg, &partition);
-    pthread_mutex_unlock(&job->run->mutex);
-    if (is_wanted)
-        krc_job_begin(job, topic, index, KRC_EARLIEST,
-                      options->follow_until != 0 ? options->follow_until : KRC_NO_END, NULL);
-    return KRC_OK;
-}
-
-/* Following: begins partitions that were created since the caller listed them, at their first
- * offset. A group assigns its members' partitions. */
-static void begin_new_partitions(struct krc_replay_job *job)
-{
-    krc_error error;
-    uint64_t changes = job->client->cluster.metadata.changes;
-    if (!looks_for_more(job->run->options))
-        return;
-    if (job->seen_changes != changes) /* `wants` may accept now what it has refused */
-        krc_discovery_forget(&job->discovery);
-    job->seen_changes = changes;
-    end_run(job->run, krc_discovery_run(&job->discovery, begin_found, job, &error), &error);
-}
-
-/* ---- Reading -------------------------------------------------------------------------------- */
 
 /* Empties the buffers once the records of one fetch are written, so that many partitions do not
  * hold much memory each. */
@@ -337,17 +209,6 @@ static bool is_late(const krc_replay_options *options)
            krc_now_ms() >= krc_until_time(options->follow_until);
 }
 
-/* The metadata may be minutes old, and lack partitions that have records before the end. */
-static void begin_last_partitions(struct krc_replay_job *job)
-{
-    krc_error error;
-    if (job->count > 0 || job->run->closed > 0 || !looks_for_more(job->run->options) ||
-        job->run->state != KRC_RUN_GOES_ON)
-        return;
-    end_run(job->run, krc_client_load_topics(job->client, NULL, 0, &error), &error);
-    begin_new_partitions(job);
-}
-
 /* With nothing left to read, new partitions may still be found.  But after a failure the run ends
  * with its last partition, so that the failure is seen. */
 static bool is_over(struct krc_replay_job *job, bool was_late)
@@ -357,7 +218,7 @@ static bool is_over(struct krc_replay_job *job, bool was_late)
         return run->state != KRC_RUN_GOES_ON || krc_job_has_read_all(job) ||
                krc_run_is_stopped(run);
     bool is_read = run->begun_jobs < run->jobs || run->writers > 0 || run->closed > 0;
-    bool may_come = looks_for_more(run->options) && !was_late;
+    bool may_come = krc_run_looks_for_more(run) && !was_late;
     if (may_come && !is_read && has_failed(run))
         krc_run_end(run);
     return run->state != KRC_RUN_GOES_ON || (run->records_left <= 0 && run->rewrites == 0) ||
@@ -373,7 +234,7 @@ static void check_cluster_access(struct krc_replay_job *job)
     if (rc == KRC_E_MISMATCH && job->run->state != KRC_RUN_GOES_ON)
         return; /* another cluster has the address, and that was said */
     if (!job->run->options->follow || rc == KRC_E_MISMATCH) {
-        end_run(job->run, rc, &error);
+        krc_run_end_if_failed(job->run, rc, &error);
     } else if (rc < 0 && krc_loop_now_ms() >= job->refusal_ms) {
         job->refusal_ms = krc_loop_now_ms() + REFUSALS_APART_MS;
         krc_error_in(&error, "waiting for valid credentials");
@@ -403,22 +264,23 @@ static void read_partitions(struct krc_replay_job *job)
     for (;;) {
         int64_t now_ms = krc_loop_now_ms();
         if (job->client->cluster.member != NULL)
-            end_run(job->run, krc_job_follow_group(job, &error), &error);
+            krc_run_end_if_failed(job->run, krc_job_follow_group(job, &error), &error);
         if (now_ms >= look_ms || job->count == 0) {
             krc_job_end_done(job);
             krc_job_confirm(job, SIZE_MAX);
             bool was_late = is_late(job->run->options);
             if (was_late)
-                begin_last_partitions(job);
+                krc_job_begin_last_partitions(job);
             if (is_over(job, was_late))
                 return;
             krc_job_heal(job, now_ms);
             krc_job_end_done(job);
             follow_policies(job, now_ms);
-            end_run(job->run, krc_job_watch_unread_topics(job, now_ms, &error), &error);
+            krc_run_end_if_failed(job->run, krc_job_watch_unread_topics(job, now_ms, &error),
+                                  &error);
             commit_due(job, now_ms);
-            end_run(job->run, krc_job_finish_idle_files(job, now_ms, &error), &error);
-            begin_new_partitions(job);
+            krc_run_end_if_failed(job->run, krc_job_finish_idle_files(job, now_ms, &error), &error);
+            krc_job_begin_new_partitions(job);
             report_caught_up(job);
             look_ms = now_ms + KRC_REPLAY_LOOK_MS;
         }
@@ -466,12 +328,12 @@ void krc_replay_cluster(struct krc_replay_job *job)
         job->client = run->client;
     else
         rc = krc_replay_connect(run, &job->client, &error);
-    end_run(run, rc, &error); /* without this job its share would be missing */
+    krc_run_end_if_failed(run, rc, &error); /* without this job its share would be missing */
     if (rc >= 0) {
         job->opened_ms = job->swept_ms = krc_loop_now_ms();
         job->ending =
             (struct krc_ending){&job->client->cluster, run->config, krc_run_report, .arg = run};
-        begin_partitions(job);
+        krc_job_begin_partitions(job);
         run->begun_jobs++;
         read_partitions(job);
         krc_job_forget_unread_topics(job);

@@ -187,6 +187,14 @@ void krc_run_end(struct krc_replay_run *run)
     atomic_compare_exchange_strong(&run->state, &expected, KRC_RUN_FAILED);
 }
 
+void krc_run_end_if_failed(struct krc_replay_run *run, int rc, const krc_error *error)
+{
+    if (rc >= 0)
+        return;
+    krc_run_fail(run, rc, error);
+    krc_run_end(run);
+}
+
 int krc_run_store_setting(struct krc_replay_run *run, const char *name, const char *value,
                           krc_error *error)
 {

@@ -161,6 +161,9 @@ void krc_run_fail(struct krc_replay_run *run, int rc, const krc_error *error);
 /* Ends the run after a failure that all partitions would have. */
 void krc_run_end(struct krc_replay_run *run);
 
+/* If `rc` is an error, reports it and ends the run: the whole job has failed, not one partition. */
+void krc_run_end_if_failed(struct krc_replay_run *run, int rc, const krc_error *error);
+
 /* Stores a setting of the output, in a transaction of its own. */
 int krc_run_store_setting(struct krc_replay_run *run, const char *name, const char *value,
                           krc_error *error) KRC_MUST_USE;
