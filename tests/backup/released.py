@@ -4,7 +4,9 @@
 
 It writes tests/data/releases/COMMIT-backups.tar.xz, and COMMIT-standby.tar.xz with a standby's
 store and a saved verification.  COMMIT-following.tar.xz has the store of --standby, a replay
-with a relative start, and a verification with a damaged range.  test_releases.py continues them.
+with a relative start, and a verification with a damaged range.  COMMIT-policies.tar.xz has replays
+whose cleanup policy is unconfirmed, and a consumer's number of partitions.  test_releases.py
+continues them.
 """
 
 import sys
@@ -73,6 +75,28 @@ def record_following(commit):
         pack(folder, f"{commit}-following")
 
 
+def policy_words(s, name):
+    return "replay", "-b", s.source.address, "-ta", "--to", s.folder / name, "--rotate", 1
+
+
+def latest_words(s):
+    how = "-gg", "--store", s.folder / "latest.db", "-X", "auto.offset.reset=latest"
+    return "read", "-b", s.source.address, "-ta", "-e", "-f%p:%o ", *how
+
+
+def record_policies(commit):
+    """The second run writes records with keys while it may not read the topic's settings."""
+    with tempfile.TemporaryDirectory() as folder, Scene(Path(folder)) as s:
+        (s.folder / "journals/_krc/commits").mkdir(parents=True)
+        for _ in history(s.cluster):
+            s.cluster.configure("a", "cleanup.policy", "delete")
+            for name in "store", "journals":
+                krc(*policy_words(s, name), status=0)
+            s.source.tell("deny DescribeConfigs a")
+        krc(*latest_words(s), status=0)
+        pack(folder, f"{commit}-policies")
+
+
 def main(commit, command):
     logs.KRC = command
     with tempfile.TemporaryDirectory() as folder, Scene(Path(folder)) as s:
@@ -90,6 +114,7 @@ def main(commit, command):
         krc("verify", "-d", s.archive, "--save-result", status=1)
         pack(folder, f"{commit}-standby")
     record_following(commit)
+    record_policies(commit)
 
 
 if __name__ == "__main__":

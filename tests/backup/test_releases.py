@@ -4,7 +4,7 @@ import tarfile
 
 import pytest
 from model import fault_of
-from released import RELEASES, history, recent_words, standby_words
+from released import RELEASES, history, latest_words, policy_words, recent_words, standby_words
 from scene import Scene, krc
 
 
@@ -94,3 +94,30 @@ def test_its_replay_knows_which_partition_was_added(following):
     krc(*recent_words(following), status=0)
     read = krc("read", "-qd", following.folder / "recent", "-f%p:%o ", status=0)
     assert sorted(read.stdout.split()) == ["0:8", "2:0"]
+
+
+@pytest.fixture(params=sorted(RELEASES.glob("*-policies.tar.xz")), ids=lambda path: path.name[:8])
+def policies(request, tmp_path):
+    with Scene(tmp_path) as scene, tarfile.open(request.param) as tar:
+        tar.extractall(tmp_path)
+        list(history(scene.cluster))
+        yield scene
+
+
+@pytest.mark.parametrize("name", ["store", "journals"])
+def test_its_unconfirmed_policy_spares_the_topic_until_a_run_confirms_it(policies, name):
+    archive = policies.folder / name
+    prune = "prune", archive, "--before", "@now", "-J"
+    assert "--not-compacted" in krc(*prune, status=3).stderr
+    policies.cluster.configure("a", "cleanup.policy", "delete")
+    policies.produce_everywhere("k")
+    krc(*policy_words(policies, name), status=0)
+    assert krc(*prune, status=0).stdout
+    read = krc("read", "-qd", archive, "-f%p:%o ", status=0)
+    assert sorted(read.stdout.split()) == [f"{p}:{o}" for p in range(2) for o in range(9)]
+
+
+def test_its_consumer_knows_which_partition_was_added(policies):
+    policies.cluster.grow("a")
+    policies.produce_everywhere("k")
+    assert sorted(krc(*latest_words(policies), status=0).stdout.split()) == ["0:8", "1:8", "2:0"]

@@ -84,7 +84,9 @@ def record(*runs, verb="replay"):
         proxy.answer = keep
         for flags in runs:
             command = ["prune"] if "--before" in flags else [verb, "--to"]
-            krc(*command, f"s3:/{ROOT}", "-X", "s3.connections=1", *flags)
+            done = krc(*command, f"s3:/{ROOT}", "-X", "s3.connections=1", *flags, status=None)
+            is_incomplete = b"contains the delimiter" in done.stderr or b"no field" in done.stderr
+            assert done.returncode == 3 * is_incomplete, done.stderr
     return requests
 
 
@@ -117,7 +119,7 @@ def record_schemas():
 def main(commit):
     archives = {**record_backup(), **record_schemas()}
     segments = [*SOURCE, "--format=segment"]
-    prune = ["--before", "@now", "--execute"]
+    prune = ["--before", "@now", "--not-compacted", "--execute"]
     archives["pruned"] = record([*segments, "--until", 100], prune, [*segments, "--until", 150])
     for name in FORMATS:
         flags = [*SOURCE, "--format", name]

@@ -18,8 +18,12 @@ from logs import BUILD, TIME, Record, krc, write_log
 from recordings import RELEASES, record
 from released import anonymous
 
-FORMATS = "jsonl", "parquet"
-BY_FIELD = "--partition-by=day", "--time-field=value.at", "--rotate=1KB"
+# The names of the replays, with their formats and the paths of their time fields.
+REPLAYS = {
+    "jsonl": ("jsonl", "value.at"),
+    "parquet": ("parquet", "value.at"),
+    "paths": ("jsonl", "value.at,value.renamed"),
+}
 DAY = 86_400_000
 COUNT = 120
 
@@ -35,7 +39,9 @@ def value_at(offset):
 
 
 def flags(folder, name):
-    return "-d", folder / "logs", "--format", name, *BY_FIELD
+    form, paths = REPLAYS[name]
+    by_field = "--partition-by=day", f"--time-field={paths}", "--rotate=1KB"
+    return "-d", folder / "logs", "--format", form, *by_field
 
 
 def kill_halfway(folder, name):
@@ -61,7 +67,7 @@ def main(commit):
     with tempfile.TemporaryDirectory() as name:
         folder = Path(name)
         write_log(folder / "logs", [Record(value_at(i)) for i in range(COUNT)], per_batch=10)
-        for name in FORMATS:
+        for name in REPLAYS:
             kill_halfway(folder, name)
             (folder / f"{name}.requests").write_text(json.dumps(record(flags(folder, name))))
         with tarfile.open(RELEASES / f"{commit}-time-fields.tar.xz", "w:xz") as tar:

@@ -9,13 +9,17 @@ import pytest
 from conftest import Prefix
 from logs import contents, krc
 from recordings import RELEASES, play
-from released_time_fields import COUNT, FORMATS, flags
+from released_time_fields import COUNT, REPLAYS, flags
 
 SAMPLES = sorted(RELEASES.glob("*-time-fields.tar.xz"))
-WITH_TIMES = [offset for offset in range(COUNT) if offset % 10 in (0, 1, 2, 3, 4, 9)]
+CASES = [(path, name) for path in SAMPLES for name in REPLAYS]
+CASES.remove((RELEASES / "473d5679-time-fields.tar.xz", "paths"))  # it took only one path
+EACH_REPLAY = pytest.mark.parametrize(
+    ("sample", "name"), CASES, indirect=["sample"], ids=lambda it: getattr(it, "name", it)[:8]
+)
 
 
-@pytest.fixture(params=SAMPLES, ids=lambda path: path.name[:8])
+@pytest.fixture
 def sample(request, tmp_path):
     shutil.unpack_archive(request.param, tmp_path)
     return tmp_path
@@ -28,8 +32,10 @@ def assert_each_once_in_its_day(directory, name):
     connection = duckdb.connect(config={"autoinstall_known_extensions": False})
     rows = sorted(connection.execute(query, [files]).fetchall())
     assert [offset for offset, _ in rows] == [*range(COUNT)]
-    days = [re.search("dt=([^/]*)", rows[offset][1])[1] for offset in WITH_TIMES]
-    assert days == [f"2023-11-{14 - offset % 3}" for offset in WITH_TIMES]
+    kinds = (0, 1, 2, 3, 4, 7, 9) if name == "paths" else (0, 1, 2, 3, 4, 9)
+    with_times = [offset for offset in range(COUNT) if offset % 10 in kinds]
+    days = [re.search("dt=([^/]*)", rows[offset][1])[1] for offset in with_times]
+    assert days == [f"2023-11-{14 - offset % 3}" for offset in with_times]
 
 
 def continue_replay(to, sample, name):
@@ -42,7 +48,7 @@ def visible(files):
     return {name: data for name, data in files.items() if not re.search(r"(^|/)[._]|\.tmp$", name)}
 
 
-@pytest.mark.parametrize("name", FORMATS)
+@EACH_REPLAY
 def test_killed_on_disk(sample, name):
     to = sample / name
     published = visible(contents(to))
@@ -53,7 +59,7 @@ def test_killed_on_disk(sample, name):
     assert_each_once_in_its_day(to, name)
 
 
-@pytest.mark.parametrize("name", FORMATS)
+@EACH_REPLAY
 def test_killed_in_a_bucket(minio, proxy, sample, name):
     requests = json.loads((sample / f"{name}.requests").read_text())
     for count in range(len(requests), len(requests) // 4, -7):

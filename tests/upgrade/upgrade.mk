@@ -1,6 +1,6 @@
 # The last release's manual and examples, against today's build: tests/upgrade/README.md.
 
-LAST_RELEASE := 473d5679
+LAST_RELEASE := 55b9e1be
 
 UPGRADE_NEEDS := all $(PACKAGE)/_lists.abi3.so $(BACKUP_CLUSTER) brokers $(DRIVERS)/installed
 UPGRADE_RUN    = KRC=$(abspath $(BUILD)/krc) BUILD=$(abspath $(BUILD)) BROKERS=$(BROKERS) \

@@ -59,7 +59,8 @@ done
 if has "$commit" finished; then
     echo "$REPLAYS" | while read -r name flags; do
         mkdir -p "$dir/data/finished/$name"
-        "$krc" replay -q --to "$(target "$name" "$dir/data/finished/$name")" $FOLDER $flags
+        "$krc" replay -q --to "$(target "$name" "$dir/data/finished/$name")" $FOLDER $flags ||
+            [ "$name:$?" = raw:3 ] # some values contain the delimiter
     done
     tell "begin classic $SAVED_OFFSETS"
     "$krc" replay -q -b "$address" -t t --to "$dir/data/backup" --format segment --with-groups
@@ -75,7 +76,7 @@ if has "$commit" version3; then
         "$krc" replay -q --to "$dir/data/pruned" $FOLDER $PRUNED --until $until
     done
     before=$("$krc" files -J "$dir/data/pruned" | jq -s '.[2].maxTimestamp')
-    "$krc" prune -q "$dir/data/pruned" --before "@$before" --execute >/dev/null
+    "$krc" prune -q "$dir/data/pruned" --before "@$before" --not-compacted --execute >/dev/null
     "$krc" read -q -d "$dir/data/pruned" -f '%p %o\n' | sort >"$dir/data/pruned.offsets"
     "$krc" replay -q --to "$dir/data/apart" --store "$dir/data/apart.db" $FOLDER --format segment --until 100
     "$krc" points -J "$dir/data/backup" >"$dir/data/points"

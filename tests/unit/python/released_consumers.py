@@ -46,7 +46,8 @@ def dump(path):
 
 def record(cluster, folder):
     fill(cluster)
-    catch_up(cluster.properties, folder / "cluster.db")
+    with contextlib.suppress(krc.errors.LostError):  # it is raised after all records are saved
+        catch_up(cluster.properties, folder / "cluster.db")
     catch_up(FIXTURES, folder / "files.db", "txns", until=100)
     with krc.Admin({"bootstrap.servers": cluster.address}) as admin:
         (committed,) = admin.fetch_offsets("g")
