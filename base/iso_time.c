@@ -18,9 +18,15 @@ static bool take_digits(const char **p, int digits, int *number)
     return true;
 }
 
+/* RFC 3339 allows its letters in lower case, too. */
+static bool is_next(const char *p, char c)
+{
+    return *p == c || (c >= 'A' && c <= 'Z' && *p == c - 'A' + 'a');
+}
+
 static bool take(const char **p, char c)
 {
-    if (**p != c)
+    if (!is_next(*p, c))
         return false;
     ++*p;
     return true;
@@ -44,7 +50,7 @@ static bool take_zone(const char **p, int *minutes)
 {
     if ((*p)[0] == ' ' && (*p)[1] != '\0')
         ++*p;
-    if (strcmp(*p, "UTC") == 0)
+    if (strcmp(*p, "UTC") == 0 || strcmp(*p, "utc") == 0)
         *p += strlen(*p);
     int hour, minute = 0, sign = **p == '-' ? -1 : 1;
     *minutes = 0;
@@ -72,7 +78,7 @@ static bool take_date(const char **p, struct tm *tm)
     char sign = **p;
     bool has_signs = take(p, '-') || take(p, '/');
     if (!take_digits(p, 2, &month) || (has_signs && !take(p, sign)) ||
-        !take_digits(p, 2, &tm->tm_mday) || (!has_signs && **p != 'T'))
+        !take_digits(p, 2, &tm->tm_mday) || (!has_signs && !is_next(*p, 'T')))
         return false;
     month_days[1] += (year % 4 == 0 && year % 100 != 0) || year % 400 == 0;
     tm->tm_year = year - 1900;
@@ -114,7 +120,7 @@ bool krc_parse_iso_time(const char *text, int64_t *ms)
     int64_t fraction_ms = 0;
     int minutes = 0;
     const char *p = text;
-    if (!take_date(&p, &tm) || (*p != '\0' && strcmp(p, "Z") != 0 &&
+    if (!take_date(&p, &tm) || (*p != '\0' && !(is_next(p, 'Z') && p[1] == '\0') &&
                                 (!take_time(&p, &tm, &fraction_ms, &minutes) || *p != '\0')))
         return false;
     *ms = (seconds_since_1970(&tm) - 60 * minutes) * 1000 + fraction_ms;
