@@ -86,6 +86,8 @@ refused 1 'dumps/t.json, line 1: "partition" is missing' --jsonl "$dir/dumps"
 refused 1 'dumps/t.json, line 1: "partition" is missing' --jsonl "$dir/text" --jsonl "$dir/dumps"
 : >"$dir/dumps/t.jsonl"
 refused 1 'dumps/t.json is left out' --jsonl "$dir/dumps"
+echo '{"topic":"t","partition":0,' >"$dir/dumps/u.json"
+refused 1 'dumps/u.json, line 1' --jsonl "$dir/dumps"
 
 refused 1 "has segments: name it with -d" --jsonl "$dir/all"
 

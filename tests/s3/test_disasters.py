@@ -175,7 +175,7 @@ def test_dumps_of_rpk(target, tmp_path, indent):
     dumps.mkdir()
     first = as_rpk(0, indent, value=text, headers=[{"key": "h", "value": "1"}])
     (dumps / "a.jsonl").write_bytes(b"\n" + first + as_rpk(2, indent, value=""))
-    (dumps / "b.jsonl").write_bytes(as_rpk(1, indent, key="gone"))
+    (dumps / "b.json").write_bytes(as_rpk(1, indent, key="gone"))
     (dumps / "c.json").touch()
     wanted = [Record(text.encode(), headers=[(b"h", b"1")]), Record(None, b"gone"), Record(b"")]
     assert target.restore("--jsonl", dumps) == records_of("-d", write_log(tmp_path, wanted))

@@ -289,7 +289,34 @@ static bool has_any_jsonl(const struct krc_listing *listing)
     return false;
 }
 
-/* Without the files that were moved there from an archive.  Beside *.jsonl, other JSON may be anything. */
+/* Returns 1 if the file's first lines name a partition, as every record does.  Such a file is then read
+ * strictly, so that damaged records are refused instead of left out. */
+static int seems_to_have_records(struct inputs *all, struct input in, krc_error *error)
+{
+    enum { LINES_MAX = 1000 };
+    static const char member[] = "\"partition\"";
+    struct krc_bytes line;
+    int rc = open_reader(all, &in, error);
+    while (rc >= 0 &&
+           (rc = in.lines_read < LINES_MAX ? next_trimmed_line(&in, &line, error) : 0) == 1)
+        if (line.len > 0 && memmem(line.data, line.len, member, strlen(member)) != NULL)
+            break;
+    close_input(all, &in);
+    return explain(&in, rc, error);
+}
+
+/* Beside *.jsonl, other JSON may be anything, such as a job's settings. */
+static int add_if_records(struct inputs *all, struct input in, krc_error *error)
+{
+    int has_records = seems_to_have_records(all, in, error);
+    KRC_TRY(has_records);
+    return has_records ? add_file(all, in, error)
+                       : krc_report(all->backup->findings, KRC_FOUND_WARNING,
+                                    KRC_IN_TOPIC("", .file = in.path), error,
+                                    "%s is left out, because it does not contain records", in.path);
+}
+
+/* Without the files that were moved there from an archive. */
 static int add_tree(struct inputs *all, struct input tree, krc_error *error)
 {
     char path[PATH_MAX];
@@ -298,17 +325,17 @@ static int add_tree(struct inputs *all, struct input tree, krc_error *error)
     int rc = krc_storage_open_directory(&storage, tree.path, error);
     if (rc >= 0)
         rc = krc_storage_list(storage, &listing, error);
-    bool takes_json = !has_any_jsonl(&listing);
+    bool has_jsonl = has_any_jsonl(&listing);
     for (size_t i = 0; rc >= 0 && i < listing.count; i++) {
         const struct krc_entry *entry = &listing.entries[i];
         snprintf(path, sizeof path, "%s/%s", tree.path, entry->name);
-        if ((takes_json ? krc_may_be_dump(entry->name) : has_jsonl_name(entry->name)) &&
-            krc_archives_identify(all->backup->archives, entry) == NULL)
-            rc = add_file(all, (struct input){path, .is_base64 = tree.is_base64}, error);
+        const struct input in = {path, .is_base64 = tree.is_base64};
+        if (krc_archives_identify(all->backup->archives, entry) != NULL)
+            continue;
+        if (has_jsonl_name(entry->name))
+            rc = add_file(all, in, error);
         else if (krc_may_be_dump(entry->name))
-            rc = krc_report(
-                all->backup->findings, KRC_FOUND_WARNING, KRC_IN_TOPIC("", .file = path), error,
-                "%s is left out: name the file explicitly, or rename it to *.jsonl", path);
+            rc = (has_jsonl ? add_if_records : add_file)(all, in, error);
     }
     krc_listing_free(&listing);
     krc_storage_close(storage);
