@@ -45,6 +45,14 @@ static const char *last_words(const struct repair *a)
                : "the repair is done, and backups can run again";
 }
 
+/* The library reports the topics that it was given by name, so only patterns are left. */
+static void report_unmatched_patterns(struct repair *a)
+{
+    for (size_t i = 0; i < a->source.selection.count; i++)
+        a->matches.found[i] |= cmd_selected_topic(&a->source.selection, i)[0] != '^';
+    cmd_report_unmatched(&a->matches, KRC_FOUND_PARTITION_MISSING);
+}
+
 /* The library has made each failure a finding. */
 static int run_repair(void *arg)
 {
@@ -62,7 +70,7 @@ static int run_repair(void *arg)
     cmd_wipe_progress();
     krc_options_free(options);
     if (rc >= 0 || rc == KRC_E_INCOMPLETE)
-        cmd_report_unmatched(&a->matches, KRC_FOUND_PARTITION_MISSING);
+        report_unmatched_patterns(a);
     else
         cmd_explain_optional_cluster(&a->source, &error);
     free(a->matches.found);

@@ -18,10 +18,11 @@ def test_a_restore_names_a_pattern_that_selects_nothing(s):
     assert "selects nothing" not in s.restore("-ta", "-t^b", "--exclude", "b", status=0).stderr
 
 
-@pytest.mark.parametrize("typo", ["c", "^c"])
-def test_so_does_a_repair(s, typo):
+@pytest.mark.parametrize(("typo", "text"), [("c", 'no topic "c"'), ("^c", "^c selects nothing")])
+def test_so_does_a_repair(s, typo, text):
     s.back_up()
-    assert f"-t {typo} selects nothing" in s.repair("-qta", "-t", typo, status=3).stderr
+    (line,) = s.repair("-qta", "-t", typo, status=3).stderr.splitlines()
+    assert text in line
     s.repair("-ta", "-t", "^b", "--strict", status=0)
 
 

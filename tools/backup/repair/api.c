@@ -67,6 +67,27 @@ static int leave_unselected(struct krc_repairing *r)
     return KRC_OK;
 }
 
+static bool has_topic(const struct krc_repairing *r, const char *topic)
+{
+    for (size_t i = 0; i < r->count; i++)
+        if (strcmp(r->partitions[i].topic, topic) == 0)
+            return true;
+    return false;
+}
+
+/* A misspelt topic must not look like one that needs no repair. */
+static int report_unknown_topics(struct krc_repairing *r)
+{
+    const struct krc_committed *row;
+    for (size_t i = 0; (row = krc_committed_at(krc_options_selection(r->options), i)) != NULL; i++)
+        if (!has_topic(r, row->topic))
+            KRC_TRY(krc_report(&r->findings, KRC_FOUND_PARTITION_MISSING, KRC_IN_TOPIC(row->topic),
+                               r->error,
+                               "%s has no topic \"%s\": krc topics -d lists the topics that it has",
+                               r->storage->location, row->topic));
+    return KRC_OK;
+}
+
 static int refuse_unknown_partition(struct krc_repairing *r)
 {
     const struct krc_committed *row;
@@ -99,7 +120,9 @@ static int repair_archive(struct krc_repairing *r, const char *archive, struct k
     KRC_TRY(krc_repair_files(r));
     KRC_TRY(krc_repair_points(r));
     KRC_TRY(krc_repair_journals(r));
-    return r->executes ? krc_repair_record(r) : KRC_OK;
+    if (r->executes)
+        KRC_TRY(krc_repair_record(r));
+    return report_unknown_topics(r);
 }
 
 static int judge_repair(const struct krc_repairing *r)
