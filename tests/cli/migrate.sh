@@ -82,16 +82,19 @@ expect 0 "$title
 txns 0 57 57 same 0 $same
 txns 1 33 33 same 0 $same" "$dry" -d "$LOGS" -g billing --to-store "$dir/to.db" --same-offsets
 
-# ---- what is not found is said, and the rest is done
+# ---- what is not found keeps its group from moving, and --force moves the rest
 expect 3 "$title
 trimmed 0 7 - not found - in the target: partition trimmed-0 does not exist (see --map-topic)" "$dry" -d "$LOGS" -g behind $to
 printf 'billing,trimmed,0,7\nbilling,txns,0,57\nbilling,txns,1,33\n' |
     "$KRC" offsets import --store "$dir/from.db" >"$dir/plan" 2>"$dir/err" || exit 1
 from="--store $dir/from.db -g billing -d $LOGS"
+unfound='the offset of one of its partitions was not found in the copy'
 expect 3 "$title
 trimmed 0 7 - not found - in the target: partition trimmed-0 does not exist (see --map-topic)
-txns 0 57 58 exact 0 $found
-txns 1 33 33 exact 0 $found" "$dry" $from $to --report "$dir/report"
+txns 0 57 58 exact 0 $found; the group is left alone: $unfound
+txns 1 33 33 exact 0 $found; the group is left alone: $unfound" \
+    "krc: group billing is left alone: $unfound; remove the cause, and run this again; to move only its \
+other offsets, select their partitions, or add --force" $from $to --report "$dir/report" --execute
 same 'a report' 'trimmed not found false
 txns exact false
 txns exact false' "$(jq -r '"\(.topic) \(.verdict) \(.committed)"' "$dir/report")"
@@ -103,7 +106,7 @@ earlier='an earlier run has committed it, and this run has not checked the targe
 expect 3 "$title
 trimmed 0 7 - not found - in the target: partition trimmed-0 does not exist (see --map-topic)
 txns 0 57 58 exact 0 $found
-txns 1 33 33 exact 0 $found" 'krc: committed 2 of 3 offsets' $from $to --report "$dir/report" --execute
+txns 1 33 33 exact 0 $found" 'krc: committed 2 of 3 offsets' $from $to --report "$dir/report" --execute --force
 sql "$dir/to.db" 'SELECT group_id, topic, partition, offset FROM offsets ORDER BY partition' \
     'billing|txns|0|58
 billing|txns|1|33'

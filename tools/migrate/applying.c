@@ -1,6 +1,6 @@
 /*
  * Applies the plan of a migration: leaves alone the groups that are active, further on in the target,
- * or would miss records there, and records each commit in the report.
+ * or would miss records or an offset there, and records each commit in the report.
  */
 #include "migrate/applying.h"
 
@@ -9,6 +9,7 @@
 
 #include "admin/groups/groups.h"
 #include "base/check.h"
+#include "base/partition_map.h"
 #include "base/side.h"
 #include "migrate/match/settings.h"
 
@@ -20,31 +21,38 @@ static bool is_undecided(const struct krc_change *c)
            c->status == KRC_CHANGE_SKIPPED;
 }
 
-/* A group stays as a whole, because its consumers must not start with only some of their offsets. */
-static int hold_back_incomplete(krc_plan *plan, krc_error *error)
+/* Returns why this offset keeps its whole group from moving, or NULL. */
+static const char *reason_to_stay(const struct krc_change *c)
 {
-    krc_committed_list *groups = krc_committed_list_new();
-    int rc = groups == NULL ? krc_fail_nomem(error, sizeof *groups) : KRC_OK;
+    if (c->status == KRC_CHANGE_NOT_FOUND)
+        return krc_offset_not_found;
+    return is_undecided(c) && (c->migration->is_incomplete || c->warning == krc_incomplete_copy)
+               ? krc_incomplete_copy
+               : NULL;
+}
+
+/* A group stays as a whole, because its consumers must not start with only some of their offsets. */
+static int hold_back_groups(krc_plan *plan, krc_error *error)
+{
+    struct krc_partition_map staying = {0}; /* groups, each with the index of its first reason */
+    int rc = KRC_OK;
+    for (size_t i = 0; rc >= 0 && i < plan->count; i++)
+        if (reason_to_stay(&plan->list[i].change) != NULL)
+            rc = krc_partition_map_add(&staying, plan->list[i].change.group, 0, i, error);
     for (size_t i = 0; rc >= 0 && i < plan->count; i++) {
-        const struct krc_change *c = &plan->list[i].change;
-        const struct krc_committed row = krc_committed_of(c->group, "any", 0, 0);
-        if (is_undecided(c) && (c->migration->is_incomplete || c->warning == krc_incomplete_copy))
-            rc = krc_committed_add(groups, &row, error);
-    }
-    for (size_t i = 0; rc >= 0 && krc_committed_count(groups) > 0 && i < plan->count; i++) {
         struct krc_change *c = &plan->list[i].change;
-        if (is_undecided(c) && c->warning == NULL &&
-            krc_committed_find(groups, c->group, "any", 0) != NULL)
-            c->warning = krc_incomplete_copy;
+        const size_t *cause = krc_partition_map_find(&staying, c->group, 0);
+        if (cause != NULL && is_undecided(c) && c->warning == NULL)
+            c->warning = reason_to_stay(&plan->list[*cause].change);
     }
-    krc_committed_list_free(groups);
+    krc_partition_map_free(&staying);
     return rc < 0 ? rc : KRC_OK;
 }
 
 static void decide(const krc_plan *plan, struct krc_change *c)
 {
     const struct krc_migration_state *m = plan->state;
-    if (m->skips_active && c->warning != krc_active_in_source && c->warning != krc_incomplete_copy)
+    if (m->skips_active && c->warning != krc_active_in_source && !krc_stays_for_copy(c))
         c->warning = krc_plan_obstacle(plan, c->group);
     if (c->warning != NULL)
         c->status = KRC_CHANGE_SKIPPED;
@@ -76,12 +84,12 @@ int krc_migration_read_target(krc_admin *target, krc_plan *plan, krc_error *erro
 {
     const struct krc_migration_state *m = plan->state;
     if (!m->forces)
-        KRC_TRY(hold_back_incomplete(plan, error));
+        KRC_TRY(hold_back_groups(plan, error));
     if (!m->stays_in_store)
         KRC_TRY(krc_in_side(KRC_TARGET, krc_plan_read_groups(target, plan, error), error));
     for (size_t i = 0; i < plan->count; i++) {
         struct krc_change *c = &plan->list[i].change;
-        if (is_undecided(c) && (!m->stays_in_store || c->warning == krc_incomplete_copy))
+        if (is_undecided(c) && (!m->stays_in_store || krc_stays_for_copy(c)))
             decide(plan, c);
     }
     return KRC_OK;

@@ -15,6 +15,7 @@
     "isolation.level=read_committed"
 
 const char krc_incomplete_copy[] = "it could miss unread records in the target";
+const char krc_offset_not_found[] = "the offset of one of its partitions was not found in the copy";
 
 struct krc_advice krc_advice_of(const krc_options *options)
 {
@@ -143,6 +144,11 @@ static void name_skipped(krc_findings *findings, const krc_plan *plan,
                 SUM_UP(findings,
                        "group %s is left alone: %s; remove the cause, and run this again, or "
                        "move the group anyway with %s",
+                       c->group, c->warning, advice->force);
+            else if (c->warning == krc_offset_not_found)
+                SUM_UP(findings,
+                       "group %s is left alone: %s; remove the cause, and run this again; to move "
+                       "only its other offsets, select their partitions, or add %s",
                        c->group, c->warning, advice->force);
             else
                 SUM_UP(findings, "group %s is left alone: %s", c->group, c->warning);

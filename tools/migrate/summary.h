@@ -7,8 +7,13 @@
 
 #include <krc-admin.h>
 
-/* The warning of a change whose group is left alone for this reason.  It is compared by its address. */
-extern const char krc_incomplete_copy[];
+/* The warnings of a change whose group is left alone for these reasons.  Their addresses are compared. */
+extern const char krc_incomplete_copy[], krc_offset_not_found[];
+
+static inline bool krc_stays_for_copy(const struct krc_change *change)
+{
+    return change->warning == krc_incomplete_copy || change->warning == krc_offset_not_found;
+}
 
 /* How the warnings name the options that they recommend. */
 struct krc_advice {
