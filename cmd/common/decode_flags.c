@@ -64,5 +64,10 @@ const struct cmd_flag cmd_decode_flags[] = {
      "replay",
      .set = set_registry, .at = offsetof(struct cmd_source, config),
      .property = "schema.registry.url", .repeat = CMD_REPEAT_REFUSED},
+    {0, "new-schema", NULL,
+     "continue although a schema file has changed, or the registry has another schema for a stored "
+     "id",
+     .set = cmd_set_property, .at = offsetof(struct cmd_source, config),
+     .property = "replay.new.schema", .only_in = "read"},
     {0},
 };

@@ -68,9 +68,9 @@ void krc_job_begin_partitions(struct krc_replay_job *job)
         krc_run_end_if_failed(job->run, krc_job_join_group(job, &error), &error);
     if (krc_run_looks_for_more(job->run))
         krc_run_end_if_failed(job->run,
-                krc_discovery_open(&job->discovery, &job->client->cluster.metadata, NULL, false,
-                                   &error),
-                &error);
+                              krc_discovery_open(&job->discovery, &job->client->cluster.metadata,
+                                                 NULL, false, &error),
+                              &error);
     for (size_t i = 0; i < job->run->partition_count && job->run->state == KRC_RUN_GOES_ON; i++) {
         const struct krc_replay_partition *p = &job->run->partitions[i];
         struct krc_topic *topic =
@@ -114,7 +114,8 @@ void krc_job_begin_new_partitions(struct krc_replay_job *job)
     if (job->seen_changes != changes) /* `wants` may accept now what it has refused */
         krc_discovery_forget(&job->discovery);
     job->seen_changes = changes;
-    krc_run_end_if_failed(job->run, krc_discovery_run(&job->discovery, begin_found, job, &error), &error);
+    krc_run_end_if_failed(job->run, krc_discovery_run(&job->discovery, begin_found, job, &error),
+                          &error);
 }
 
 void krc_job_begin_last_partitions(struct krc_replay_job *job)

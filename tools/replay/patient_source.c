@@ -66,6 +66,15 @@ static int prepare_schemas(const struct krc_partition_writer *w, const struct kr
     return KRC_OK;
 }
 
+/* A schema that contradicts a saved one stays wrong however long the source waits. */
+static int pause_for_schema(struct krc_source *source, const krc_error *why)
+{
+    if (why->code != KRC_E_MISMATCH)
+        return pause_source(source, why);
+    krc_run_end(krc_writer_of(source)->run);
+    return why->code;
+}
+
 int krc_show_patiently(struct krc_taker *taker, struct krc_item *item, krc_error *error)
 {
     struct krc_partition_writer *writer = taker->reader;
@@ -83,7 +92,7 @@ int krc_take_patiently(struct krc_taker *taker, struct krc_item *item, int rc, k
     int64_t records_left = writer->records_left;
     rc = unless_denied(taker->source, take(taker, item, rc, error), error);
     if (rc >= 0 && prepare_schemas(writer, item, error) < 0)
-        rc = pause_source(taker->source, error);
+        rc = pause_for_schema(taker->source, error);
     if (krc_health_is(writer->health, KRC_HEALTH_PAUSED)) {
         writer->records_left = records_left;
         item->type = KRC_ITEM_WAIT;

@@ -254,6 +254,8 @@ static int prepare(struct krc_replay_run *run, krc_error *error)
     KRC_TRY(check_spellings(run, error));
     if (!run->options->recover)
         KRC_TRY(krc_field_decoder_use_store(run->decoder, run->output.db, error));
+    if (!run->options->recover && run->output.journals != NULL)
+        KRC_TRY(krc_field_decoder_use_output(run->decoder, run->options->to, error));
     KRC_TRY(take_guard_step(run, krc_file_guard_begin, error));
     KRC_TRY(run->protocol->recover(run, error));
     KRC_TRY(krc_run_count_first_partitions(run, error));

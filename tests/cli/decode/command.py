@@ -129,7 +129,7 @@ def failures_write_nothing(folder, registry):
     for fault, word in ((BUSY, "status 503"), ((404, {"error_code": 404}), "status 404"),
                         ((200, b"<html>"), "status 200"), ((403, {"message": "\33"}), "\\x1b"),
                         ((200, b" " * (9 << 20)), "is over 8388608 bytes")):
-        registry.faults = [fault]
+        registry.faults = [fault] * 2  # the check of a stored schema may get the first
         run(*replay).expect(1).expect_word(word).expect_word("types-0: cannot decode the value")
     registry.faults = [SILENT]
     running = Running(folder, "silent", *replay)
@@ -162,7 +162,7 @@ def the_store_keeps_schemas(folder, registry):
     krc(*read, "-r", registry.url)
     for more in ((), ("-r", registry.url)):
         compare("from the store", BY_JAVA, krc(*read, *more))
-    same("requests", 3, len(registry.asked))
+    same("requests of two runs, of which the second checks the store", 6, len(registry.asked))
     flags = (*log(folder, frame(3)), *store)
     same("an unknown id, offline", values(*flags, "-r", registry.url), values(*flags))
     registry.add(3, '"int"')

@@ -18,13 +18,11 @@
 #include "output/decode/protobuf.h"
 #include "output/decode/references.h"
 #include "output/decode/schema_cache.h"
-#include "output/decode/schema_source.h"
+#include "output/decode/stored_schemas.h"
 
 enum {
     SCHEMAS_BYTES = 64 << 20,
     UNKNOWN_MAX = 10000,
-    REFERENCES_MAX = 1000,
-    REFERENCE_DEPTH = 32,
     SPREAD_MS = 3000, /* a new schema may take this long to reach all servers of a registry */
 };
 
@@ -41,7 +39,8 @@ struct krc_catalog {
     struct krc_index types; /* by the fingerprint of id, text and references: topics share them */
     struct krc_arena schemas;
     struct krc_proto_pools pools;
-    krc_error failure; /* so that not each thread waits for the registry in turn */
+    int64_t skips_checks_ms; /* for krc_check_stored_schema */
+    krc_error failure;       /* so that not each thread waits for the registry in turn */
 };
 
 /* Confluent's deserializer knows the subject beforehand only if it is the topic's. */
@@ -96,9 +95,7 @@ void krc_catalog_free(struct krc_catalog *c)
     if (c == NULL)
         return;
     pthread_mutex_destroy(&c->mutex);
-    krc_lookups_free(&c->source.lookups);
-    krc_schema_archives_close(&c->source.archives);
-    krc_registry_free(&c->source.registry);
+    krc_schema_source_close(&c->source);
     krc_schema_cache_free(&c->cache);
     forget_unknown(c);
     krc_partition_map_free(&c->warned);
@@ -110,7 +107,13 @@ void krc_catalog_free(struct krc_catalog *c)
 
 int krc_catalog_use_store(struct krc_catalog *c, struct krc_store *store, krc_error *error)
 {
-    return krc_schema_source_use_store(&c->source, store, error);
+    KRC_TRY(krc_schema_source_use_store(&c->source, store, error));
+    return krc_check_moved_registry(&c->source, error);
+}
+
+int krc_catalog_use_output(struct krc_catalog *c, const char *location, krc_error *error)
+{
+    return krc_storage_open(&c->source.output, location, c->source.registry.owner->config, error);
 }
 
 static void note(const struct krc_catalog *c, const krc_error *text)
@@ -141,7 +144,7 @@ static int append_reference(struct assembly *a, const char *parent,
                             krc_error *error)
 {
     const char *name = krc_json_text_of(reference, "name");
-    if (++a->references > REFERENCES_MAX || a->depth > REFERENCE_DEPTH)
+    if (++a->references > KRC_REFERENCES_MAX || a->depth > KRC_REFERENCE_DEPTH)
         return krc_fail(error, KRC_E_CORRUPT, "too many references");
     name = name != NULL ? name : "";
     KRC_TRY(krc_buffer_append(out, name, strlen(name) + 1, error));
@@ -300,12 +303,16 @@ static int assemble(struct assembly *a, const char *name, const char *path, krc_
     return is_of_other_format ? rc : krc_blame_schema(rc, error);
 }
 
-/* Parsing uses memory for good, so it must not begin while a text may still fail to arrive. */
+/* Parsing uses memory for good, so it must not begin while a text may still fail to arrive, or be replaced. */
 static int gather_texts(struct assembly a, const char *path, krc_error *error)
 {
+    struct krc_catalog *c = a.catalog;
     a.only_gathers = true;
+    c->source.has_used_old = false;
     int rc = assemble(&a, "the schema", path, error);
     krc_partition_map_free(&a.seen);
+    if (c->source.has_used_old && (rc == 1 || rc == KRC_E_CORRUPT))
+        KRC_TRY(krc_check_stored_schema(&c->source, path, &c->skips_checks_ms, error));
     return rc;
 }
 
@@ -432,8 +439,9 @@ static int learn(struct krc_catalog *c, const struct krc_schema_query *query, co
     a.doubt_ms = spreading_ms(query->timestamp_ms);
     c->source.asks_ahead = query->asking == KRC_ASK_AHEAD;
     bool may_fail_often = c->source.asks_ahead || c->failure.code < 0;
-    int rc = may_fail_often ? gather_texts(a, path, error) : 1;
-    if (rc == 1)
+    bool stores = krc_schema_source_stores(&c->source);
+    int rc = may_fail_often || stores ? gather_texts(a, path, error) : 1;
+    if (rc == 1 || (rc == KRC_E_CORRUPT && stores)) /* a stored text may have been replaced */
         rc = assemble(&a, "the schema", path, error);
     warn_if_due(&a, rc, error);
     free_assembly(&a);

@@ -25,11 +25,16 @@ void krc_catalog_free(struct krc_catalog *catalog);
 int krc_catalog_use_store(struct krc_catalog *catalog, struct krc_store *store,
                           krc_error *error) KRC_MUST_USE;
 
+/* Also keeps the schemas in an output, for a store that is only in memory. */
+int krc_catalog_use_output(struct krc_catalog *catalog, const char *location,
+                           krc_error *error) KRC_MUST_USE;
+
 /*
  * Finds a schema; any thread may call it.  The type is a struct krc_avro_type, krc_proto_pool or
  * krc_json_shape, and lives as long as the catalog.  KRC_E_CORRUPT: it is certain that the id has
  * no valid schema of that format.  If its schema has that format, the error is of
- * KRC_KIND_UNUSABLE_SCHEMA.  `query->asking` has further errors.
+ * KRC_KIND_UNUSABLE_SCHEMA.  KRC_E_MISMATCH: the registry contradicts the stored schema.
+ * `query->asking` has further errors.
  */
 int krc_catalog_find(struct krc_catalog *catalog, const struct krc_schema_query *query,
                      const void **type, krc_error *error) KRC_MUST_USE;

@@ -87,6 +87,13 @@ int krc_field_decoder_use_store(struct krc_field_decoder *d, struct krc_store *s
     return lacks_source && !needs_registry(&d->key) && !needs_registry(&d->value) ? KRC_OK : rc;
 }
 
+int krc_field_decoder_use_output(struct krc_field_decoder *d, const char *location,
+                                 krc_error *error)
+{
+    return d != NULL && d->catalog != NULL ? krc_catalog_use_output(d->catalog, location, error)
+                                           : KRC_OK;
+}
+
 void krc_field_decoder_describe(const struct krc_field_decoder *d, char *text, size_t size)
 {
     if (d == NULL) {

@@ -29,6 +29,10 @@ void krc_field_decoder_close(struct krc_field_decoder *decoder);
 int krc_field_decoder_use_store(struct krc_field_decoder *decoder, struct krc_store *store,
                                 krc_error *error) KRC_MUST_USE;
 
+/* Also keeps the schemas in this output, whose store is only in memory. */
+int krc_field_decoder_use_output(struct krc_field_decoder *decoder, const char *location,
+                                 krc_error *error) KRC_MUST_USE;
+
 /*
  * Describes the decoder, as in "key=string,value=avro", or as "none".  The text has a checksum in
  * place of a file, and includes the properties that change the result.

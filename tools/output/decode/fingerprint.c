@@ -24,6 +24,7 @@ struct form {
     uint64_t fingerprint;
     struct krc_partition_map defined;
     krc_error *error;
+    bool has_logical_types;
 };
 
 static void put(struct form *f, const char *before, const char *text, const char *after)
@@ -72,6 +73,10 @@ static int put_type(struct form *f, const struct krc_avro_type *type, int depth)
 {
     if (++depth > DEPTH_MAX)
         return krc_fail(f->error, KRC_E_CORRUPT, "types are nested over %d deep", DEPTH_MAX);
+    if (f->has_logical_types) {
+        const int32_t meaning[] = {(int32_t)type->logical, type->scale};
+        f->fingerprint = krc_fingerprint(f->fingerprint, meaning, sizeof meaning);
+    }
     if (type->kind == KRC_AVRO_UNION)
         return put_members(f, type, depth);
     if (type->items != NULL) {
@@ -91,11 +96,21 @@ static int put_type(struct form *f, const struct krc_avro_type *type, int depth)
     return KRC_OK;
 }
 
-int krc_avro_fingerprint(const struct krc_avro_type *type, uint64_t *fingerprint, krc_error *error)
+static int fingerprint_of(struct form f, const struct krc_avro_type *type, uint64_t *fingerprint)
 {
-    struct form f = {.fingerprint = KRC_FINGERPRINT_EMPTY, .error = error};
     int rc = put_type(&f, type, 0);
     krc_partition_map_free(&f.defined);
     *fingerprint = f.fingerprint;
     return rc;
+}
+
+int krc_avro_fingerprint(const struct krc_avro_type *type, uint64_t *fingerprint, krc_error *error)
+{
+    return fingerprint_of((struct form){KRC_FINGERPRINT_EMPTY, .error = error}, type, fingerprint);
+}
+
+int krc_avro_checksum(const struct krc_avro_type *type, uint64_t *checksum, krc_error *error)
+{
+    const struct form f = {KRC_FINGERPRINT_EMPTY, .error = error, .has_logical_types = true};
+    return fingerprint_of(f, type, checksum);
 }

@@ -16,4 +16,8 @@ uint64_t krc_fingerprint(uint64_t before, const void *data, size_t len);
 int krc_avro_fingerprint(const struct krc_avro_type *type, uint64_t *fingerprint,
                          krc_error *error) KRC_MUST_USE;
 
+/* Like krc_avro_fingerprint, but logical types count too, because they change the decoded values. */
+int krc_avro_checksum(const struct krc_avro_type *type, uint64_t *checksum,
+                      krc_error *error) KRC_MUST_USE;
+
 #endif

@@ -101,6 +101,12 @@ int krc_protobuf_add(struct krc_proto_pools *all, const struct krc_proto_pool **
     return krc_index_put(&all->by_content, key, added, error);
 }
 
+uint32_t krc_protobuf_checksum(const struct krc_proto_pool *pool)
+{
+    struct krc_bytes definitions = module->definitions(pool);
+    return krc_crc32c(0, definitions.data, definitions.len);
+}
+
 void krc_protobuf_free_all(struct krc_proto_pools *all)
 {
     while (all->count > 0)
@@ -128,8 +134,7 @@ int krc_protobuf_read(struct krc_proto_file *file, const char *path, const char 
         return krc_fail(error, KRC_E_INVALID,
                         "%s has no message \"%s\": use its full name, such as shop.Order", path,
                         message);
-    struct krc_bytes definitions = module->definitions(file->pool);
-    file->checksum = krc_crc32c(0, definitions.data, definitions.len);
+    file->checksum = krc_protobuf_checksum(file->pool);
     if (message != NULL)
         file->checksum = krc_crc32c(krc_crc32c(file->checksum, ":", 1), message, strlen(message));
     return KRC_OK;

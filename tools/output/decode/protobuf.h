@@ -27,6 +27,9 @@ int krc_protobuf_add(struct krc_proto_pools *all, const struct krc_proto_pool **
 void krc_protobuf_free_all(struct krc_proto_pools *all);
 void krc_protobuf_free(struct krc_proto_pool *pool); /* NULL is always fine */
 
+/* Returns a checksum of the pool's definitions, without their comments. */
+uint32_t krc_protobuf_checksum(const struct krc_proto_pool *pool);
+
 struct krc_proto_file {
     struct krc_proto_pool *pool; /* free it even after an error */
     const struct krc_proto_message *message;

@@ -7,6 +7,9 @@
 #include "base/json.h"
 #include "output/decode/schema_id.h"
 
+/* Limits for the references of one schema, direct or not. */
+enum { KRC_REFERENCES_MAX = 1000, KRC_REFERENCE_DEPTH = 32 };
+
 /* Appends `plain` as it is, and then a name that is escaped for a URL.  A name that is NULL or too long is
  * KRC_E_CORRUPT. */
 int krc_append_to_path(struct krc_buffer *path, const char *plain, const char *name,

@@ -52,7 +52,8 @@ static void note_wait(struct krc_registry *r, enum krc_kind kind, const char *wh
 {
     krc_error note;
     (void)krc_fail(&note, KRC_E_TIMEOUT, "waiting for the schema registry: %s", why);
-    r->owner->note(r->owner->arg, kind, "", note.message);
+    if (!r->is_silent)
+        r->owner->note(r->owner->arg, kind, "", note.message);
     r->note_at_ms = krc_monotonic_ms() + NEXT_NOTE_MS;
 }
 

@@ -21,6 +21,7 @@ struct krc_registry {
     int64_t note_at_ms;
     /* Give up soon.  A caller that can do without the response sets this. */
     bool is_impatient;
+    bool is_silent; /* do not tell the user of waits */
     /* The application has interrupted the request. */
     bool is_stopped;
 };

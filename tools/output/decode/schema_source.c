@@ -19,11 +19,6 @@ static const char *text_in(const struct krc_buffer *buffer)
     return (const char *)buffer->data;
 }
 
-static bool is_offline(const struct krc_schema_source *c)
-{
-    return *c->registry.urls == '\0';
-}
-
 static void lock_store(const struct krc_schema_source *c, bool locked)
 {
     const struct krc_field_decoder_owner *owner = c->registry.owner;
@@ -35,22 +30,14 @@ static void lock_store(const struct krc_schema_source *c, bool locked)
 static int load_archived(struct krc_schema_source *c, const char *path, struct krc_buffer *answer,
                          krc_error *error)
 {
-    int rc = c->copy_to != NULL ? krc_saved_schema_load(c->copy_to, path, answer, error) : 0;
+    int rc = 0;
     for (size_t i = 0; rc == 0 && i < c->archives.count; i++)
         rc = krc_saved_schema_load(c->archives.list[i], path, answer, error);
     return rc;
 }
 
-static int load(struct krc_schema_source *c, const char *path, struct krc_buffer *answer,
-                krc_error *error)
-{
-    lock_store(c, true);
-    int rc = c->store == NULL ? 0 : krc_store_load_schema(c->store, path, answer, error);
-    lock_store(c, false);
-    return rc != 0 ? rc : load_archived(c, path, answer, error);
-}
-
-static int save(struct krc_schema_source *c, const char *path, const char *answer, krc_error *error)
+static int cache(struct krc_schema_source *c, const char *path, const char *answer,
+                 krc_error *error)
 {
     lock_store(c, true);
     int rc = c->store == NULL
@@ -58,6 +45,41 @@ static int save(struct krc_schema_source *c, const char *path, const char *answe
                  : krc_store_put_schema(c->store, path, c->registry.urls, answer, error);
     lock_store(c, false);
     return rc;
+}
+
+static int load_stored(struct krc_schema_source *c, const char *path, struct krc_buffer *answer,
+                       krc_error *error)
+{
+    struct krc_storage *output = c->copy_to != NULL ? c->copy_to : c->output;
+    lock_store(c, true);
+    int rc = c->store == NULL ? 0 : krc_store_load_schema(c->store, path, answer, error);
+    lock_store(c, false);
+    if (rc == 0 && output != NULL && (rc = krc_saved_schema_load(output, path, answer, error)) == 1)
+        KRC_TRY(cache(c, path, text_in(answer), error));
+    return rc;
+}
+
+static bool is_confirmed(const struct krc_schema_source *c, const char *path)
+{
+    return krc_partition_map_find(&c->confirmed, path, 0) != NULL;
+}
+
+static int load(struct krc_schema_source *c, const char *path, struct krc_buffer *answer,
+                krc_error *error)
+{
+    int rc = load_stored(c, path, answer, error);
+    c->has_used_old |= rc == 1 && answer->data[0] != '\0' && !is_confirmed(c, path);
+    return rc != 0 ? rc : load_archived(c, path, answer, error);
+}
+
+static int save(struct krc_schema_source *c, const char *path, const char *answer, krc_error *error)
+{
+    if (*answer != '\0' && c->output != NULL)
+        KRC_TRY(krc_saved_schema_put(c->output, path, answer, error));
+    KRC_TRY(cache(c, path, answer, error));
+    return *answer != '\0' && krc_schema_source_stores(c)
+               ? krc_partition_map_add(&c->confirmed, path, 0, 0, error)
+               : KRC_OK;
 }
 
 /* ---- The registry -------------------------------------------------------------------------- */
@@ -140,12 +162,12 @@ static int get_text(struct krc_schema_source *c, const char *path, int64_t doubt
 {
     char plain[PATH_SIZE];
     int found = load(c, path, answer, error);
-    if (found == 0 && is_offline(c) && drop_subject(path, plain))
+    if (found == 0 && krc_schema_source_is_offline(c) && drop_subject(path, plain))
         found = load(c, plain, answer, error);
     KRC_TRY(found);
-    if (found && (answer->data[0] != '\0' || is_offline(c)))
+    if (found && (answer->data[0] != '\0' || krc_schema_source_is_offline(c)))
         return answer->data[0] != '\0';
-    if (is_offline(c))
+    if (krc_schema_source_is_offline(c))
         return krc_fail(error, KRC_E_NOT_FOUND,
                         "the %s does not have %s: set schema.registry.url (--registry)",
                         c->archives.count > 0 ? "archive" : "store", path);
@@ -181,86 +203,53 @@ int krc_schema_source_get(struct krc_schema_source *c, const char *path, int64_t
     return rc < 0 ? rc : found;
 }
 
-/* ---- A registry at another address --------------------------------------------------------- */
-
-static int is_same_schema(const char *path, const char *then, const char *now, krc_error *error)
+/* The latest version of a subject may change in the same registry, so a stored one stays valid. */
+static int get_current_text(struct krc_schema_source *c, const char *path, bool replaces,
+                            struct krc_buffer *answer, krc_error *error)
 {
-    struct krc_json *a = NULL, *b = NULL;
-    int rc = parse_answer(path, then, &a, error);
-    if (rc >= 0)
-        rc = parse_answer(path, now, &b, error);
-    if (rc >= 0)
-        rc = strcmp(krc_json_text_of(a, "schema"), krc_json_text_of(b, "schema")) == 0;
-    krc_json_free(a);
-    krc_json_free(b);
-    return rc;
+    bool is_valid = is_confirmed(c, path) || (krc_is_path_of_latest(path) && !replaces);
+    int found = is_valid ? load_stored(c, path, answer, error) : 0;
+    if (found == 0)
+        found = load_archived(c, path, answer, error);
+    if (found == 0 && !krc_schema_source_is_offline(c))
+        found = ask(&c->registry, path, 0, answer, error);
+    return found == 1 ? answer->data[0] != '\0' : found;
 }
 
-/* The store may come from somebody else, and requests carry the user's credentials. */
-static bool is_path_of_schema(const char *path)
+int krc_schema_source_get_current(struct krc_schema_source *c, const char *path, bool replaces,
+                                  struct krc_json **description, krc_error *error)
 {
-    int len = 0;
-    (void)sscanf(path, "/schemas/ids/%*[-0-9]%n", &len);
-    (void)sscanf(path, "/schemas/ids/%*[0-9]?subject=%*[-A-Za-z0-9._%]%n", &len);
-    (void)sscanf(path, "/schemas/guids/%*[-0-9a-f]%n", &len);
-    (void)sscanf(path, "/ids/%*[a-z]Ids/%*[0-9]%n", &len);
-    (void)sscanf(path,
-                 "/groups/%*[-A-Za-z0-9._%]/artifacts/%*[-A-Za-z0-9._%]/versions/"
-                 "%*[-A-Za-z0-9._%]%n",
-                 &len);
-    (void)sscanf(path, "/subjects/%*[-A-Za-z0-9._%]/versions/%*[0-9]?deleted=true%n", &len);
-    return len > 0 && path[len] == '\0' && strstr(path, "/../") == NULL;
+    struct krc_buffer text = {0};
+    *description = NULL;
+    int found = get_current_text(c, path, replaces, &text, error);
+    int rc = found == 1 ? parse_answer(path, text_in(&text), description, error) : found;
+    if (rc >= 0 && found == 1 && replaces && c->copy_to != NULL)
+        rc = krc_saved_schema_put(c->copy_to, path, text_in(&text), error);
+    if (rc >= 0 && found == 1 && replaces)
+        rc = save(c, path, text_in(&text), error);
+    krc_buffer_free(&text);
+    return rc < 0 ? rc : found;
 }
 
-static int compare(struct krc_schema_source *c, const char *path, krc_error *error)
-{
-    struct krc_buffer then = {0}, now = {0};
-    if (krc_is_path_of_latest(path)) /* the same registry may have a newer version now */
-        return KRC_OK;
-    if (!is_path_of_schema(path))
-        return krc_fail(
-            error, KRC_E_STORE,
-            "the store's table \"schemas\" has an invalid path; delete that row: %.200s", path);
-    int rc = load(c, path, &then, error);
-    if (rc == 1)
-        rc = ask(&c->registry, path, 0, &now, error);
-    if (rc == 1)
-        rc = is_same_schema(path, text_in(&then), text_in(&now), error);
-    krc_buffer_free(&then);
-    krc_buffer_free(&now);
-    if (rc != 0)
-        return rc;
-    return krc_fail(error, KRC_E_MISMATCH,
-                    "the store has schemas of another registry: %s differs at %s; change "
-                    "schema.registry.url, or use another store or target",
-                    path, c->registry.urls);
-}
-
-/* A registry may move.  It is the same one if it has all schemas of the store. */
-static int check_registry(struct krc_schema_source *c, krc_error *error)
-{
-    struct krc_buffer path = {0};
-    int rc = krc_buffer_append(&path, "", 1, error);
-    while (rc >= 0 &&
-           (rc = krc_store_next_other_schema(c->store, c->registry.urls, &path, error)) == 1)
-        rc = compare(c, text_in(&path), error);
-    if (rc >= 0 && path.data[0] != '\0')
-        rc = krc_store_move_schemas(c->store, c->registry.urls, error);
-    krc_buffer_free(&path);
-    return rc;
-}
+/* ---- Opening and closing ------------------------------------------------------------------- */
 
 int krc_schema_source_use_store(struct krc_schema_source *c, struct krc_store *store,
                                 krc_error *error)
 {
     KRC_TRY(krc_schema_archives_open(&c->archives, c->registry.owner->config, error));
-    if (store == NULL && is_offline(c) && c->archives.count == 0)
+    if (store == NULL && krc_schema_source_is_offline(c) && c->archives.count == 0)
         return krc_fail(error, KRC_E_INVALID,
                         "decoding needs a schema: set schema.registry.url (--registry), or use "
                         "avro:FILE or protobuf:FILE");
-    if (store == NULL)
-        return KRC_OK;
     c->store = store;
-    KRC_TRY(krc_store_create_schemas(store, error));
-    return is_offline(c) ? KRC_OK : check_registry(c, error);
+    return store != NULL ? krc_store_create_schemas(store, error) : KRC_OK;
+}
+
+void krc_schema_source_close(struct krc_schema_source *c)
+{
+    krc_lookups_free(&c->lookups);
+    krc_schema_archives_close(&c->archives);
+    krc_storage_close(c->output);
+    krc_registry_free(&c->registry);
+    krc_partition_map_free(&c->confirmed);
 }
