@@ -167,8 +167,9 @@ const struct cmd_command cmd_txns = {
         "__transaction_state, or from the cluster that -b names, which adds the coordinator.\n\n"
         "A cluster reports open transactions only, without last offset and record count. A "
         "transaction is hanging if it is open in a partition, but no coordinator is going to end "
-        "it. Without a visible transactional id, it is called hanging only if its records, and all "
-        "records and markers before it, are over 15 minutes old. Use krc txns abort to end it.\n",
+        "it. Without a visible transactional id, it is called hanging only if it is stuck, as a "
+        "reader judges that, and its producer has written nothing for transaction.stuck.ms. Use "
+        "krc txns abort to end it.\n",
     .common = "-b|-d|-t|--all|-J|-F",
     .examples = "  krc txns -b localhost:9092\n"
                 "  krc txns -d /var/lib/kafka --all -J",

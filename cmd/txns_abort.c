@@ -154,7 +154,7 @@ const struct cmd_command cmd_txns_abort = {
         "transactional "
         "ids that you may not DESCRIBE. So a transaction without a known id is also left alone, "
         "unless "
-        "you may DESCRIBE all ids, and its records are older than 15 minutes.\n",
+        "you may DESCRIBE all ids, and it is older than transaction.stuck.ms.\n",
     .common = "-b|-t|--start-offset|--execute|-F",
     .examples = "  krc txns abort -b localhost:9092 -t orders:3\n"
                 "  krc txns abort -b localhost:9092 -t orders:3 --execute",

@@ -681,7 +681,8 @@ struct krc_migration {
  * window-ms, unread-max.  The other options are:
  *
  *     force          rewind the target group even if it is ahead, and move a group even if the copy
- *                    is incomplete for it (else KRC_CHANGE_SKIPPED)
+ *                    is incomplete for it, or another of its offsets is not found (else
+ *                    KRC_CHANGE_SKIPPED)
  *     skip-active    skip a group that has members in either cluster (KRC_CHANGE_SKIPPED); this
  *                    always applies when several groups are migrated
  *     same-offsets   copy the offsets unchanged, without comparing records; this needs no logs
@@ -1285,7 +1286,7 @@ enum krc_transaction_state {
     KRC_TRANSACTION_ABORTED,
     KRC_TRANSACTION_DOUBTFUL, /* its marker may be in a corrupt batch that was skipped */
     /* The transaction is open, and no coordinator will end it.  A transaction also looks like this
-     * if its records are over 15 minutes old, and krc may not describe its transactional id. */
+     * if it is older than transaction.stuck.ms, and krc may not describe its transactional id. */
     KRC_TRANSACTION_HANGING,
 };
 

@@ -137,8 +137,8 @@ enum {
         "Makes a replay count as incomplete only for losses that no earlier run has reported " \
         "(--new-losses-only)."), \
     P_FLAG(P_REPLAYS, "replay.new.schema", "false", accepts_new_schema, \
-        "Lets a replay continue its output although the contents of a schema file have changed " \
-        "(--new-schema)."), \
+        "Lets a run continue although a schema file has changed, or the registry now has another " \
+        "schema for a stored id, which is then replaced (--new-schema)."), \
     P_NUMBER(P_INTERNAL, "replay.start.ms", "milliseconds", "-1", krc_value_number, \
         replay_start_ms, -1, INT64_MAX, \
         "The timestamp from which a replay's start offsets were looked up, so that the replay can " \
@@ -561,7 +561,7 @@ enum {
         "krc_config_set_trace)."), \
     P_MS(P_READING, "transaction.stuck.ms", "960000", transaction_stuck_ms, 0, INT64_MAX, \
         "The age from which an open transaction counts as stuck. A run with an end fails if such " \
-        "a transaction hides records. Keep it above the brokers' transaction.max.timeout.ms."), \
+        "a transaction hides records, unless its coordinator says that it is within its timeout."), \
     P_CHOICE(P_READING, "truncation.reset", "policy, nearest", "nearest", krc_value_choice, \
         truncates_to_nearest, "policy nearest", \
         "Where to continue after leader epochs have revealed a log truncation. With nearest, krc " \

@@ -9,7 +9,7 @@
  *   cluster_gaps.c    offsets that the broker does not return
  *   cluster_inquiry.c what the log itself shows about those offsets
  *   cluster_hidden.c  records that an open transaction hides from an end time
- *   cluster_blocked.c a stuck transaction before an end offset
+ *   cluster_blocked.c a stuck transaction in the reader's way
  *   cluster_batch.c   where the next batch begins, to tell compaction from a truncation
  *   cluster_query.c   queries to brokers, such as ListOffsets
  */
@@ -109,7 +109,7 @@ struct krc_cluster_source {
      * batch must be checked for it. */
     bool watches_time;
     struct krc_unstable_end unstable;
-    /* The search behind an open transaction that keeps the reader from its end offset, or NULL. */
+    /* The search behind an open transaction that blocks the reader, or NULL. */
     struct krc_stuck_search *blocker;
     int64_t caught_up_at; /* the offset for which CAUGHT_UP was returned; -1: none */
     bool fetched;         /* a fetch response has arrived since the last seek */
@@ -289,9 +289,9 @@ int krc_source_check_hidden(struct krc_cluster_source *source, int64_t position,
                             krc_error *error) KRC_MUST_USE;
 void krc_source_cancel_hidden_search(struct krc_cluster_source *source);
 
-/* Call it while a reader waits for its end offset.  If a stuck transaction is in the way, this function
- * moves `end` to `position`. */
-int krc_source_watch_blocker(struct krc_cluster_source *source, int64_t position,
+/* Call it while a reader waits for its end offset, or has been blocked for long.  If a stuck transaction
+ * is in the way, this function moves `end` to `position` in the first case, and warns in the second. */
+int krc_source_watch_blocker(struct krc_cluster_source *source, int64_t position, bool awaits_end,
                              krc_error *error) KRC_MUST_USE;
 void krc_source_cancel_stuck_search(struct krc_cluster_source *source);
 

@@ -18,9 +18,10 @@ int krc_source_await_batch(struct krc_cluster_source *s, struct krc_item *item, 
 {
     struct krc_partition_fetch *r = s->fetch;
     krc_fetch_want(r, item->from);
-    if (s->base.has_judged_end && s->base.until >= 0 && s->base.until != KRC_NO_END &&
-        item->from < s->end && s->fetched && krc_reads_committed(&s->base))
-        KRC_TRY(krc_source_watch_blocker(s, item->from, error));
+    bool awaits_end = s->base.has_judged_end && s->base.until >= 0 && s->base.until != KRC_NO_END &&
+                      item->from < s->end && s->fetched && krc_reads_committed(&s->base);
+    if (awaits_end || r->blocked == KRC_BLOCKED_LONG)
+        KRC_TRY(krc_source_watch_blocker(s, item->from, awaits_end, error));
     /* At or past the end offset, still allow one fetch, which shows whether the position is out of
      * range (is_at_end). */
     r->until = item->from < s->end ? s->end : item->from + 1;

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "base/bytes.h"
+#include "kafka/cluster/cluster.h"
 
 enum { MINUTE_MS = 60000, CLOCK_SKEW_MS = MINUTE_MS };
 
@@ -32,7 +33,7 @@ void krc_evidence_add(struct krc_txn_evidence *e, const struct krc_batch_header 
 
 bool krc_timestamp_is_future(int64_t timestamp_ms, int64_t now_ms)
 {
-    return timestamp_ms > now_ms + CLOCK_SKEW_MS;
+    return timestamp_ms > CLOCK_SKEW_MS && timestamp_ms - CLOCK_SKEW_MS > now_ms;
 }
 
 bool krc_timestamp_is_recent(int64_t timestamp_ms, int64_t now_ms, int64_t stuck_ms)
@@ -41,13 +42,30 @@ bool krc_timestamp_is_recent(int64_t timestamp_ms, int64_t now_ms, int64_t stuck
            !krc_timestamp_is_future(timestamp_ms, now_ms);
 }
 
+/* Returns the earliest time at which the transaction is known to have been open, or -1. */
+static int64_t open_since_ms(const struct krc_txn_evidence *e)
+{
+    return e->broker_ms < 0 || e->seen_ms < 0 ? krc_greatest(e->broker_ms, e->seen_ms)
+                                              : krc_least(e->broker_ms, e->seen_ms);
+}
+
 enum krc_txn_age krc_evidence_age(const struct krc_txn_evidence *e, int64_t now_ms,
                                   int64_t stuck_ms)
 {
-    if (e->broker_ms >= 0)
-        return e->broker_ms < now_ms - stuck_ms ? KRC_TXN_STUCK : KRC_TXN_YOUNG;
+    if (open_since_ms(e) >= 0)
+        return open_since_ms(e) < now_ms - stuck_ms ? KRC_TXN_STUCK : KRC_TXN_YOUNG;
     return krc_timestamp_is_recent(e->own_ms, now_ms, stuck_ms) ? KRC_TXN_YOUNG
                                                                 : KRC_TXN_AGE_UNKNOWN;
+}
+
+/* The allowance for clocks also covers the ten seconds between a coordinator's checks of timeouts. */
+bool krc_is_within_timeout(const struct krc_txn_evidence *e, const struct krc_txn_report *report,
+                           int64_t now_ms)
+{
+    bool is_later_one =
+        open_since_ms(e) >= 0 && krc_timestamp_is_future(report->start_ms, open_since_ms(e));
+    return report->state == KRC_TXN_REPORT_OPEN && !is_later_one &&
+           report->start_ms >= now_ms - report->timeout_ms - CLOCK_SKEW_MS;
 }
 
 static void describe_age(int64_t ms, char *text, size_t size)
@@ -69,8 +87,8 @@ void krc_describe_stuck(const struct krc_txn_evidence *e, int64_t position, int6
 {
     char age[64] = "has not ended";
     long long count = e->end - position;
-    if (e->broker_ms >= 0)
-        describe_age(now_ms - e->broker_ms, age, sizeof age);
+    if (open_since_ms(e) >= 0)
+        describe_age(now_ms - open_since_ms(e), age, sizeof age);
     snprintf(text, size,
              "reading has stopped at offset %lld, because %lld offset%s behind a transaction that "
              "%s: krc txns shows its producer, and how to end it",

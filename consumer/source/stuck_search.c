@@ -1,10 +1,12 @@
 /*
- * Collects the evidence about an open transaction.  A consumer's permissions allow all these requests.
+ * Collects the evidence about an open transaction.  A consumer's permissions allow all requests to the
+ * partition's leader.  The coordinators are asked only about a transaction that would otherwise be stuck.
  * A request that fails proves nothing, so the search takes its next step.
  */
 #include "consumer/source/stuck_search.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "base/kind.h"
 
@@ -20,7 +22,8 @@ static bool examine_behind(const struct krc_partition_query *query,
 {
     struct krc_txn_evidence *e = &((struct krc_stuck_search *)query->examiner)->evidence;
     struct krc_batch_view batch;
-    if (p->records.len == 0 && p->high_watermark >= 0) /* the log may have been truncated */
+    /* The log may have been truncated, or its end may not be known yet. */
+    if ((p->records.len == 0 || e->end == INT64_MAX) && p->high_watermark >= 0)
         e->end = krc_least(e->end, p->high_watermark);
     for (struct krc_bytes rest = p->records;
          krc_evidence_needs_more(e) && krc_split_off_batch(&rest, &batch);)
@@ -37,6 +40,7 @@ struct krc_stuck_search krc_stuck_search_at(struct krc_queries *queries, const k
                                      .config = config,
                                      .query = {.topic = topic, .partition = partition},
                                      .stable = stable,
+                                     .began_ms = queries->link->now_ms,
                                      .evidence = krc_evidence_between(stable, high)};
 }
 
@@ -56,7 +60,7 @@ static void ask_for_offset(struct krc_stuck_search *s, int64_t timestamp)
 {
     s->query.type = KRC_QUERY_OFFSET;
     s->query.timestamp = timestamp;
-    s->query.read_committed = true;
+    s->query.read_committed = !s->needs_only_age;
     s->query.position = 0;
     krc_query_ask(s->queries, &s->query);
 }
@@ -68,15 +72,17 @@ static enum krc_stuck_step ask_for_recent(struct krc_stuck_search *s)
 }
 
 /* While it waits, the requests are sent at round times, so that all partitions share them. */
-static enum krc_stuck_step ask_for_stable(struct krc_stuck_search *s)
+static enum krc_stuck_step ask_for_stable(struct krc_stuck_search *s, enum krc_stuck_step step)
 {
+    if (s->needs_only_age)
+        return KRC_STUCK_PROVEN;
     s->sent_ms = s->queries->link->now_ms;
     ask_for_offset(s, KRC_TIMESTAMP_LATEST);
-    if (s->sent_ms < s->deadline_ms) {
+    if (s->sent_ms < s->deadline_ms || step == KRC_STUCK_ASKING) {
         s->sent_ms += WATCH_EVERY_MS - s->sent_ms % WATCH_EVERY_MS;
         krc_query_put_off(&s->query, s->sent_ms);
     }
-    return KRC_STUCK_WATCHING;
+    return step;
 }
 
 /* ---- Responses: each function returns the next step ------------------------------------------- */
@@ -90,13 +96,14 @@ static enum krc_stuck_step take_batches(struct krc_stuck_search *s)
         krc_evidence_age(&s->evidence, utc_ms(s), s->config->transaction_stuck_ms);
     if (age == KRC_TXN_YOUNG || (krc_evidence_hides_nothing(&s->evidence) && !s->needs_offsets))
         return KRC_STUCK_HARMLESS;
-    return age == KRC_TXN_STUCK ? ask_for_stable(s) : ask_for_recent(s);
+    return age == KRC_TXN_STUCK ? ask_for_stable(s, KRC_STUCK_WATCHING) : ask_for_recent(s);
 }
 
 static enum krc_stuck_step take_recent(struct krc_stuck_search *s)
 {
     const struct krc_partition_query *q = &s->query;
-    if (q->rc >= 0 && q->offset >= 0 && !krc_timestamp_is_future(q->found_timestamp, utc_ms(s)))
+    bool precedes = q->rc >= 0 && q->offset >= 0 && (q->read_committed || q->offset < s->stable);
+    if (precedes && !krc_timestamp_is_future(q->found_timestamp, utc_ms(s)))
         return KRC_STUCK_HARMLESS;
     if (!s->evidence.reads_on && !s->needs_offsets) { /* it may be a backfill's first transaction */
         s->evidence.reads_on = true;
@@ -105,7 +112,7 @@ static enum krc_stuck_step take_recent(struct krc_stuck_search *s)
     }
     if (s->deadline_ms == 0)
         s->deadline_ms = s->queries->link->now_ms + s->config->window_wait_ms;
-    return ask_for_stable(s);
+    return ask_for_stable(s, KRC_STUCK_WATCHING);
 }
 
 /* One note stands for all partitions that wait. */
@@ -124,14 +131,30 @@ static void note_waiting(const struct krc_stuck_search *s)
     krc_note(s->queries->link, KRC_KIND_REMARK, s->query.topic->name, text);
 }
 
+/* A run waits default.api.timeout.ms for its verdict, so the coordinators get only half of that. */
+static enum krc_stuck_step consult_coordinators(struct krc_stuck_search *s)
+{
+    const struct krc_txn_question question = {s->evidence.producer_id, s->query.topic,
+                                              s->query.partition, s->began_ms,
+                                              s->config->api_timeout_ms / 2};
+    struct krc_txn_report report = krc_look_up_transaction(&s->queries->transactions, &question);
+    if (krc_is_within_timeout(&s->evidence, &report, utc_ms(s)))
+        return KRC_STUCK_HARMLESS;
+    s->is_unlisted = report.state == KRC_TXN_REPORT_UNLISTED;
+    return ask_for_stable(s, report.state == KRC_TXN_REPORT_PENDING ? KRC_STUCK_ASKING
+                                                                    : KRC_STUCK_RECHECKING);
+}
+
 static enum krc_stuck_step take_stable(struct krc_stuck_search *s)
 {
     if (s->query.rc >= 0 && s->query.offset != s->stable)
         return KRC_STUCK_HARMLESS;
-    if (s->query.rc < 0 || s->sent_ms >= s->deadline_ms)
-        return KRC_STUCK_PROVEN;
-    note_waiting(s);
-    return ask_for_stable(s);
+    if (s->query.rc >= 0 && s->sent_ms < s->deadline_ms && s->step == KRC_STUCK_WATCHING) {
+        note_waiting(s);
+        return ask_for_stable(s, KRC_STUCK_WATCHING);
+    }
+    return s->step == KRC_STUCK_RECHECKING || s->evidence.producer_id < 0 ? KRC_STUCK_PROVEN
+                                                                          : consult_coordinators(s);
 }
 
 bool krc_stuck_search_advance(struct krc_stuck_search *s)
@@ -157,5 +180,9 @@ struct krc_event krc_stuck_search_note(const struct krc_stuck_search *s, int64_t
                  "reading has stopped at an open transaction at offset %lld, and the brokers did "
                  "not respond when krc asked whether it is stuck: try again",
                  (long long)position);
+    size_t len = strlen(note.message);
+    if (s->step == KRC_STUCK_PROVEN && s->is_unlisted)
+        snprintf(note.message + len, sizeof note.message - len,
+                 "; if its timeout is that long, grant Describe on its transactional id");
     return note;
 }

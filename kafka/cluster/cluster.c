@@ -34,7 +34,8 @@ int krc_cluster_open(struct krc_cluster *cluster, const struct krc_cluster_setti
                     .nodes = nodes,
                     .metadata = metadata,
                     .coordinators = &cluster->coordinators,
-                    .kinds = kinds},
+                    .kinds = kinds,
+                    .transactions.requests = &cluster->requests},
     };
     KRC_TRY(krc_link_open(link, settings, io, io_arg, seed, error));
     krc_nodes_init(nodes, link);
@@ -56,6 +57,7 @@ void krc_cluster_close(struct krc_cluster *cluster)
         cluster->member->ops->close(&cluster->member);
     while (cluster->fetching.list != NULL)
         krc_fetch_close(cluster->fetching.list);
+    krc_txn_lookups_free(&cluster->queries.transactions);
     krc_nodes_close(&cluster->nodes);
     krc_fetching_close(&cluster->fetching);
     /* Free the coordinators only after the connections, because requests in flight refer to
@@ -189,6 +191,7 @@ int64_t krc_cluster_tick(struct krc_cluster *cluster)
     next_ms = krc_sooner(next_ms, krc_queries_tick(&cluster->queries));
     next_ms = krc_sooner(next_ms, krc_fetching_tick(&cluster->fetching));
     next_ms = krc_sooner(next_ms, krc_requests_tick(&cluster->requests));
+    next_ms = krc_sooner(next_ms, krc_txn_lookups_tick(&cluster->queries.transactions));
     next_ms = krc_sooner(next_ms, krc_coordinators_tick(&cluster->coordinators));
     /* Metadata comes after the other parts, which may have requested a refresh. */
     next_ms = krc_sooner(next_ms, krc_metadata_tick(&cluster->metadata));

@@ -20,6 +20,7 @@
 #include "kafka/protocol/describe_configs.h"
 #include "kafka/protocol/describe_groups.h"
 #include "kafka/protocol/describe_topic_partitions.h"
+#include "kafka/protocol/describe_transactions.h"
 #include "kafka/protocol/errors.h"
 #include "kafka/protocol/fetch.h"
 #include "kafka/protocol/find_coordinator.h"
@@ -27,6 +28,7 @@
 #include "kafka/protocol/join_group.h"
 #include "kafka/protocol/leave_group.h"
 #include "kafka/protocol/list_offsets.h"
+#include "kafka/protocol/list_transactions.h"
 #include "kafka/protocol/metadata.h"
 #include "kafka/protocol/offset_commit.h"
 #include "kafka/protocol/offset_fetch.h"
@@ -61,8 +63,8 @@
     TOOL(DELETE_GROUPS, delete_groups, "DeleteGroups", 42, 0, 2, 2)                              \
     TOOL(OFFSET_DELETE, offset_delete, "OffsetDelete", 47, 0, 0, 1)                              \
     TOOL(DESCRIBE_PRODUCERS, describe_producers, "DescribeProducers", 61, 0, 0, 0)               \
-    TOOL(DESCRIBE_TRANSACTIONS, describe_transactions, "DescribeTransactions", 65, 0, 0, 0)      \
-    TOOL(LIST_TRANSACTIONS, list_transactions, "ListTransactions", 66, 0, 2, 0)                  \
+    X(DESCRIBE_TRANSACTIONS, describe_transactions, "DescribeTransactions", 65, 0, 0, 0)         \
+    X(LIST_TRANSACTIONS, list_transactions, "ListTransactions", 66, 0, 2, 0)                     \
     X(CONSUMER_GROUP_HEARTBEAT, consumer_group_heartbeat, "ConsumerGroupHeartbeat", 68, 0, 1, 0) \
     X(CONSUMER_GROUP_DESCRIBE, consumer_group_describe, "ConsumerGroupDescribe", 69, 0, 1, 0)    \
     X(DESCRIBE_TOPIC_PARTITIONS, describe_topic_partitions, "DescribeTopicPartitions", 75, 0, 0, \

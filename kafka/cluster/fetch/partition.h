@@ -93,7 +93,12 @@ struct krc_partition_fetch {
     bool knows_local_start;
     /* The offset at which an open transaction blocks the reader, and since when; 0: it is not blocked. */
     int64_t blocked_at, blocked_since_ms;
-    int blocked_notes; /* how often that was reported */
+    enum {
+        KRC_BLOCKED_BRIEFLY,
+        KRC_BLOCKED_NOTED,
+        KRC_BLOCKED_LONG, /* for transaction.stuck.ms, so the reader asks whether it is stuck */
+        KRC_BLOCKED_WARNED,
+    } blocked;
     struct krc_probe probe;
     /* Advice for the user about empty responses at the log's end, or NULL. */
     const char *tail_advice;

@@ -158,61 +158,50 @@ static void look_at_topic(const struct krc_fetching *fetching, struct krc_stall_
         report_partitions(scan, topic, cause, code, &list);
 }
 
-/* A long transaction is no fault, so it gets a warning only when the broker should have aborted it. */
-static const struct patience {
-    enum krc_kind kind;
-    const char *text;
-} patiences[] = {
-    {KRC_KIND_OPEN_TRANSACTION, "half a minute"},
-    {KRC_KIND_IDLE, "longer than transaction.stuck.ms"},
-};
-
-enum { PATIENCES = sizeof patiences / sizeof *patiences, HALF_A_MINUTE_MS = 30000 };
-
-/* Returns each patience once, when an open transaction has kept records from the reader for that long. */
-static const struct patience *ended_patience(struct krc_partition_fetch *r, int64_t now_ms)
+/* Returns true once, when an open transaction has kept records from the reader for half a minute.  A long
+ * transaction is not an error, so only the reader's judge can decide on a warning. */
+static bool track_blocking(struct krc_partition_fetch *r, int64_t now_ms)
 {
-    int64_t stable = r->last_stable_offset;
-    int64_t patience_ms =
-        r->blocked_notes == 0 ? HALF_A_MINUTE_MS : r->fetching->link->settings.transaction_stuck_ms;
+    enum { HALF_A_MINUTE_MS = 30000 };
+    int64_t stable = r->last_stable_offset, blocked_ms = now_ms - r->blocked_since_ms;
     if (r->paused || stable < 0 || r->wanted < stable || r->wanted >= r->until ||
         r->high_watermark <= r->wanted) {
         r->blocked_since_ms = 0;
+        r->blocked = KRC_BLOCKED_BRIEFLY;
     } else if (r->blocked_since_ms == 0 || r->blocked_at != stable) {
         r->blocked_at = stable;
         r->blocked_since_ms = now_ms;
-        r->blocked_notes = 0;
-    } else if (r->blocked_notes < PATIENCES && now_ms - r->blocked_since_ms >= patience_ms) {
-        return &patiences[r->blocked_notes++];
+        r->blocked = KRC_BLOCKED_BRIEFLY;
+    } else if (r->blocked == KRC_BLOCKED_BRIEFLY && blocked_ms >= HALF_A_MINUTE_MS) {
+        r->blocked = KRC_BLOCKED_NOTED;
+        return true;
+    } else if (r->blocked == KRC_BLOCKED_NOTED &&
+               blocked_ms > r->fetching->link->settings.transaction_stuck_ms) {
+        r->blocked = KRC_BLOCKED_LONG;
+        krc_fetch_ready(r);
     }
-    return NULL;
+    return false;
 }
 
-/* One note names the partition that has waited longest, because a transaction may block thousands. */
+/* One note names the first partition, because a transaction may block thousands. */
 static void look_for_transactions(const struct krc_fetching *fetching)
 {
     const struct krc_partition_fetch *first = NULL;
-    const struct patience *longest = NULL;
     char text[320], others[48] = "";
     int count = 0;
-    for (struct krc_partition_fetch *r = fetching->list; r != NULL; r = r->next) {
-        const struct patience *ended = ended_patience(r, fetching->link->now_ms);
-        count += ended != NULL;
-        if (ended != NULL && (longest == NULL || ended > longest)) {
-            longest = ended;
+    for (struct krc_partition_fetch *r = fetching->list; r != NULL; r = r->next)
+        if (track_blocking(r, fetching->link->now_ms) && count++ == 0)
             first = r;
-        }
-    }
     if (first == NULL)
         return;
     if (count > 1)
         snprintf(others, sizeof others, " (%d partitions are blocked)", count);
     snprintf(text, sizeof text,
-             "partition %d: an open transaction has blocked offsets %lld to %lld for %s%s: reading "
-             "goes on when it ends; krc txns shows its producer",
+             "partition %d: an open transaction has blocked offsets %lld to %lld for half a "
+             "minute%s: reading goes on when it ends; krc txns shows its producer",
              (int)first->index, (long long)first->wanted, (long long)first->high_watermark - 1,
-             longest->text, others);
-    krc_note(fetching->link, longest->kind, first->topic->name, text);
+             others);
+    krc_note(fetching->link, KRC_KIND_OPEN_TRANSACTION, first->topic->name, text);
 }
 
 static void look_at_memory(struct krc_fetching *fetching, struct krc_stall_scan *scan)

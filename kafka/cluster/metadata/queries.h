@@ -7,6 +7,7 @@
 
 #include "kafka/cluster/metadata/coordinator.h"
 #include "kafka/cluster/metadata/topics.h"
+#include "kafka/cluster/metadata/txn_lookup.h"
 
 enum krc_query_type {
     KRC_QUERY_OFFSET,    /* ListOffsets to the leader: the offset for `timestamp` */
@@ -81,6 +82,7 @@ struct krc_queries {
     struct krc_metadata *metadata;
     struct krc_coordinators *coordinators;
     const struct krc_query_kind *const *kinds; /* indexed by the type of query */
+    struct krc_txn_lookups transactions;
 
     struct krc_partition_query *open;
     struct krc_query_batch *sent;
@@ -89,6 +91,7 @@ struct krc_queries {
     char pending[400];
     struct krc_stall stall;
     int64_t search_note_ms; /* the earliest time for the next progress note of a timestamp search */
+    int64_t stuck_note_ms;  /* the earliest time for the next warning of a stuck transaction */
     /* The last topic for which a timestamp search reported a missing permission. */
     const struct krc_topic *unsearchable;
 };

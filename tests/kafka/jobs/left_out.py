@@ -107,6 +107,26 @@ def a_transaction_is_stuck(place):
     same("the next night", 50, len((place.folder / "stuck/app-stuck-0.jsonl").read_text().split()))
 
 
+def a_long_transaction_is_within_its_timeout(place):
+    """Only a user who may describe its id can learn that."""
+    place.helper("create", "app-long", 1)
+    place.send("app-long", "a" * 10)
+    producer = place.begin_transaction("long")
+    place.send("app-long", "t", producer=producer)
+    other = place.begin_transaction("beside-long")
+    place.send("app-long", "c", producer=other)
+    place.end_transaction(other, "app-long")
+    time.sleep(2)
+    flags = "-t app-long -q -Xtransaction.stuck.ms=1000"
+    expect_line(place.run(f"read {{app}} -e {flags}"), 3, "grant Describe on its transactional id")
+    place.helper("acls", "app,ALLOW,Describe,TRANSACTIONAL_ID,long")
+    for job in "read {app} -e", "replay {app} --to {dir}/long":
+        expect_line(place.run(f"{job} {flags}"), 0)
+    table = krc.read(place.properties() | {"transaction.stuck.ms": 1000}, "app-long")
+    same("rows before a long transaction", 10, place.count_rows(table))
+    place.end_transaction(producer, "app-long")
+
+
 def a_pattern_has_lost_an_acl(place):
     for topic in "lake-a", "lake-b", "lake-c":
         place.helper("create", topic, 1)
@@ -189,6 +209,7 @@ PARTS = (
     a_topic_is_misspelt_or_denied,
     a_backfill_is_running,
     a_transaction_is_stuck,
+    a_long_transaction_is_within_its_timeout,
     a_pattern_has_lost_an_acl,
     an_added_partition_has_lost_records,
     a_replay_cannot_commit,

@@ -7,7 +7,7 @@
 
 #include <krc-admin.h>
 
-#include "base/clock.h"
+#include "base/error.h"
 
 /*
  * Calls `each` for each transaction of a partition in log directories that reaches beyond its log
@@ -65,7 +65,7 @@ struct krc_open_transactions {
  *
  * A transaction is hanging if it stays open although no coordinator knows its producer, or has
  * anything to end in that partition.  A transaction whose transactional id we have no permission to
- * DESCRIBE looks the same.  While a coordinator is offline, a transaction without a known id counts
+ * DESCRIBE looks the same, so without a known id it must also be stuck.  While a coordinator is offline, a transaction without a known id counts
  * as open.
  *
  * KRC_E_UNSUPPORTED, and other errors that concern all partitions: as in
@@ -99,14 +99,5 @@ int krc_abort_transaction(krc *krc, const char *topic, int32_t partition,
 
 /* Orders transactions by their first offsets, for qsort. */
 int krc_transaction_by_offset(const void *left, const void *right);
-
-enum { KRC_TRANSACTION_MAX_MS = 900000 }; /* the broker's default of transaction.max.timeout.ms */
-
-/* Returns whether a transaction may be younger than that. */
-static inline bool krc_has_recent_records(const struct krc_transaction *t)
-{
-    int64_t newest_ms = t->first_time_ms > t->last_time_ms ? t->first_time_ms : t->last_time_ms;
-    return newest_ms < 0 || krc_now_ms() - newest_ms <= KRC_TRANSACTION_MAX_MS;
-}
 
 #endif

@@ -223,8 +223,7 @@ static int refuse_alive(const struct listing *l, const struct krc_transaction *t
         detail, krc_option_label(l->options, KRC_OPTION_INCLUDE_OPEN));
 }
 
-/* Producers choose the times of records, so these prove nothing; they are a second guard where
- * rights are not kept in ACLs. */
+/* The age of a transaction without a known id is a second guard, where permissions are not ACLs. */
 static int check_hanging(const struct listing *l, const struct krc_transaction *t)
 {
     const krc_error *hidden = t->id == NULL ? hidden_ids(l->admin, l->logs) : NULL;
@@ -232,10 +231,9 @@ static int check_hanging(const struct listing *l, const struct krc_transaction *
         return krc_return(hidden->code, hidden, l->error);
     if (hidden != NULL)
         return refuse_alive(l, t, "it may be alive, because ", hidden->message);
-    if (t->id == NULL && krc_has_recent_records(t))
-        return refuse_alive(
-            l, t, "it has records of the last 15 minutes, and no transactional id that krc can see",
-            "");
+    if (t->id == NULL && t->state != KRC_TRANSACTION_HANGING)
+        return refuse_alive(l, t, "it may be young, and has no transactional id that krc can see",
+                            "");
     if (t->state != KRC_TRANSACTION_HANGING)
         return refuse_alive(l, t, "its coordinator is going to end it", "");
     return KRC_OK;

@@ -7,11 +7,12 @@
 #include <string.h>
 
 #include "admin/calls.h"
+#include "admin/txn_verdicts.h"
 #include "admin/transactions/transactional_ids.h"
 #include "base/bytes.h"
+#include "base/clock.h"
 #include "base/vec.h"
 #include "consumer/private.h"
-#include "scan/scan.h"
 #include "protocol/apis.h"
 
 struct listing {
@@ -394,41 +395,54 @@ static size_t mark_unlisted(struct listing *a, enum krc_transaction_state state)
     return count;
 }
 
-/* Finds the first recent record or marker.  A backfill's records are old, but its markers are not. */
-static int find_recent_offset(struct listing *a, const struct krc_open_transactions *p,
-                              int64_t *offset)
+static size_t count_undescribed(const struct listing *a)
 {
-    enum { CLOCKS_APART_MS = 60000 }; /* a later timestamp proves nothing */
-    struct krc_client *client = a->handle->client;
-    struct krc_partition_query query = {
-        KRC_QUERY_OFFSET,
-        krc_topic_with_partition(&client->cluster.metadata, p->topic, p->partition), p->partition,
-        .timestamp = krc_now_ms() - KRC_TRANSACTION_MAX_MS};
-    *offset = INT64_MAX;
-    if (query.topic == NULL || !has_hanging(p))
-        return KRC_OK;
-    KRC_TRY(krc_client_ask(client, &query, 1, a->error));
-    if (query.rc >= 0 && query.offset >= 0 &&
-        query.found_timestamp < krc_now_ms() + CLOCKS_APART_MS)
-        *offset = query.offset;
-    return KRC_OK;
+    size_t count = 0;
+    for (const struct krc_open_transactions *p = a->partitions; p < a->partitions + a->count; p++)
+        for (size_t i = 0; i < p->count; i++)
+            count += p->list[i].first_time_ms < 0;
+    return count;
 }
 
-/* A cluster hides the transactional ids that krc may not describe, and does not say so. */
-static int allow_for_hidden_ids(struct listing *a)
+/* A cluster hides the transactional ids that krc may not describe, and does not say so.  So without an
+ * id, a transaction hangs only if it is stuck, and its producer has been silent for as long. */
+static void take_verdict(const struct listing *a, const struct krc_stuck_search *search)
 {
+    struct krc_transaction *t = search->query.owner;
+    bool is_silent = t->last_time_ms >= 0 &&
+                     t->last_time_ms < krc_now_ms() - a->handle->config->transaction_stuck_ms;
+    if (search->evidence.producer_id == t->producer_id)
+        t->first_time_ms = search->evidence.own_ms;
+    if ((search->step != KRC_STUCK_PROVEN || !is_silent) &&
+        krc_transactional_id(a->ids, t->producer_id) == NULL)
+        t->state = KRC_TRANSACTION_OPEN;
+}
+
+/* Reads the start and the age of each transaction that no coordinator has described from its log. */
+static int judge_undescribed(struct listing *a)
+{
+    struct krc_client *client = a->handle->client;
+    size_t room = count_undescribed(a) + 1, count = 0;
+    struct krc_stuck_search *searches = calloc(room, sizeof *searches);
+    if (searches == NULL)
+        return krc_fail_nomem(a->error, room * sizeof *searches);
     for (const struct krc_open_transactions *p = a->partitions; p < a->partitions + a->count; p++) {
-        int64_t recent;
-        KRC_TRY(find_recent_offset(a, p, &recent));
-        for (size_t i = 0; i < p->count; i++) {
-            struct krc_transaction *t = &p->list[i];
-            if (t->state == KRC_TRANSACTION_HANGING &&
-                (krc_has_recent_records(t) || recent < t->first_offset) &&
-                krc_transactional_id(a->ids, t->producer_id) == NULL)
-                t->state = KRC_TRANSACTION_OPEN;
+        struct krc_topic *topic =
+            krc_topic_with_partition(&client->cluster.metadata, p->topic, p->partition);
+        for (size_t i = 0; topic != NULL && p->error.code >= 0 && i < p->count; i++) {
+            if (p->list[i].first_time_ms >= 0)
+                continue;
+            searches[count] =
+                krc_search_for_tool(client, topic, p->partition, p->list[i].first_offset);
+            searches[count].needs_only_age = true;
+            searches[count++].query.owner = &p->list[i];
         }
     }
-    return KRC_OK;
+    int rc = krc_judge_transactions(client, searches, count, a->error);
+    for (size_t i = 0; i < count; i++)
+        take_verdict(a, &searches[i]);
+    free(searches);
+    return rc;
 }
 
 /* A coordinator that is offline lists nothing, but will end its transactions when it is back. */
@@ -450,43 +464,7 @@ static int allow_for_offline_coordinator(struct listing *a)
     return KRC_OK;
 }
 
-/* ---- Offsets and times ----------------------------------------------------------------------- */
-
-static int take_first_record(void *arg, void *owner, krc_batch *batch,
-                             const struct krc_batch_info *info, krc_error *error)
-{
-    (void)arg;
-    (void)info;
-    (void)error;
-    return krc_next(batch, owner) == 1 ? KRC_SCAN_ENOUGH : KRC_OK;
-}
-
-/* The timestamp of the record at an offset; -1: not available. */
-static int64_t read_time(krc *handle, const struct krc_open_transactions *p, int64_t offset,
-                         int timeout_ms)
-{
-    static const struct krc_scan_ops ops = {.batch = take_first_record};
-    struct krc_record first = {.offset = -1};
-    struct krc_scan scan = {handle, &ops, .timeout_ms = timeout_ms};
-    (void)!krc_scan_once(&scan, p->topic, p->partition, offset, offset + 1, &first, NULL);
-    return first.offset == offset ? first.timestamp_ms : -1;
-}
-
-/* Reads the start time from the log if no coordinator has it. */
-static void read_times(struct listing *a)
-{
-    int64_t deadline_ms =
-        krc_loop_now_ms() + krc_least(a->handle->config->api_timeout_ms, INT32_MAX);
-    for (size_t i = 0; i < a->count; i++) {
-        const struct krc_open_transactions *p = &a->partitions[i];
-        for (size_t t = 0; p->error.code >= 0 && t < p->count; t++) {
-            int left_ms = (int)(deadline_ms - krc_loop_now_ms());
-            if (p->list[t].state == KRC_TRANSACTION_HANGING)
-                p->list[t].first_time_ms =
-                    left_ms > 0 ? read_time(a->handle, p, p->list[t].first_offset, left_ms) : -1;
-        }
-    }
-}
+/* ---- Offsets --------------------------------------------------------------------------------- */
 
 enum { KINDS = 3 };
 static const enum krc_offset_kind kinds[KINDS] = {KRC_LOG_START_OFFSET, KRC_LAST_STABLE_OFFSET,
@@ -557,9 +535,8 @@ int krc_list_open_transactions(krc *handle, struct krc_open_transactions *partit
     KRC_TRY(describe_producers(&a));
     KRC_TRY(list_ids_of_open(&a));
     KRC_TRY(describe_ids(&a));
-    read_times(&a);
     KRC_TRY(describe_producers(&a));
-    KRC_TRY(allow_for_hidden_ids(&a));
+    KRC_TRY(judge_undescribed(&a));
     KRC_TRY(allow_for_offline_coordinator(&a));
     return request_offsets(&a);
 }

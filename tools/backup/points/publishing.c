@@ -12,16 +12,23 @@
 
 /* ---- Logs that do not go on ------------------------------------------------------------------ */
 
-/* For a follower, the transaction must have stayed open for `patience_ms`. */
-static bool is_behind_transaction(struct krc_recorder *r, const struct krc_waiting_point *w,
-                                  const struct krc_point_log *log, int64_t patience_ms)
+/* A follower waits for a transaction unless it is stuck.  Other runs cannot wait at all. */
+static bool is_behind_transaction(struct krc_recorder *r, const struct krc_point_log *log)
 {
-    const struct krc_waiting_point *last = &r->waiting[r->count - 1];
-    const struct krc_point_log *now = krc_point_find_log(&last->point, log->topic, log->partition);
+    const struct krc_blocker *blocker = krc_recorder_blocker_of(r, log);
     if (log->stable >= krc_log_needed_until(log) || krc_recorder_report_of(r, log).to < log->stable)
         return false;
-    return !r->options.follows || (now != NULL && now->stable == log->stable &&
-                                   last->taken_ms - w->taken_ms >= patience_ms);
+    return !r->options.follows ||
+           (blocker != NULL && blocker->is_stuck && blocker->stable == log->stable);
+}
+
+/* Returns how long a point has waited for a log, without the time behind a young transaction. */
+static int64_t waited_ms(const struct krc_recorder *r, const struct krc_waiting_point *w,
+                         const struct krc_point_log *log)
+{
+    const struct krc_blocker *blocker = krc_recorder_blocker_of(r, log);
+    return krc_monotonic_ms() -
+           krc_greatest(w->taken_ms, blocker != NULL ? blocker->excused_ms : 0);
 }
 
 static bool is_stuck(struct krc_recorder *r, const struct krc_waiting_point *w,
@@ -30,10 +37,10 @@ static bool is_stuck(struct krc_recorder *r, const struct krc_waiting_point *w,
     const struct krc_durable report = krc_recorder_report_of(r, log);
     struct krc_topic_pause pause;
     if (krc_recorder_has_given_up(r, log) || krc_recorder_is_paused(r, log->topic, &pause) ||
-        is_behind_transaction(r, w, log, KRC_UNPROVEN_AFTER_MS))
+        is_behind_transaction(r, log))
         return true;
     return r->options.follows
-               ? krc_monotonic_ms() - w->taken_ms >= krc_recorder_patience_ms(r)
+               ? waited_ms(r, w, log) >= krc_recorder_patience_ms(r)
                : r->options.group == NULL && krc_is_other_topic(&report.topic_id, &log->topic_id);
 }
 
@@ -56,8 +63,7 @@ static void doubt_stuck_log(struct krc_recorder *r, struct krc_waiting_point *w,
     else if (krc_recorder_is_paused(r, log->topic, &pause))
         krc_point_doubt_topic(&w->point, log->topic, KRC_LASTING, "topic %s cannot be saved: %s",
                               log->topic, pause.why);
-    else if (!krc_recorder_has_given_up(r, log) &&
-             is_behind_transaction(r, w, log, KRC_UNPROVEN_AFTER_MS))
+    else if (!krc_recorder_has_given_up(r, log) && is_behind_transaction(r, log))
         krc_point_doubt_topic(&w->point, log->topic, KRC_CURABLE,
                               "it lacks records of %s-%d that are behind the open transaction at "
                               "offset %lld; back up again when that has ended (see krc txns)",
@@ -406,9 +412,7 @@ bool krc_recorder_only_lacks_time(struct krc_recorder *r)
         const struct krc_point_log *log = &p->logs[i];
         const struct krc_durable report = krc_recorder_report_of(r, log);
         bool has_lost_commit = report.position > krc_greatest(report.to, 0);
-        if (krc_recorder_lags(r, log) &&
-            (has_lost_commit || is_stuck(r, r->waiting, log) ||
-             is_behind_transaction(r, r->waiting, log, KRC_POINT_EVERY_MS)))
+        if (krc_recorder_lags(r, log) && (has_lost_commit || is_stuck(r, r->waiting, log)))
             return false;
     }
     return r->count > 0 && p->reason[0] == '\0';
@@ -418,14 +422,15 @@ int krc_recorder_check_waiting(struct krc_recorder *r, int64_t patience_ms, krc_
 {
     if (r->count > 0)
         KRC_TRY(check_given_up_logs(r, &r->waiting[r->count - 1].point, error));
-    if (r->count == 0 || krc_monotonic_ms() - r->waiting[0].taken_ms < patience_ms)
-        return KRC_OK;
-    const struct krc_point_log *log = krc_recorder_lagging_log(r, &r->waiting[0].point);
-    return log == NULL
-               ? KRC_OK
-               : krc_fail(error, KRC_E_BUSY,
-                          "no new restore point: the archive has not reached offset %lld of %s-%d",
-                          (long long)log->until, log->topic, (int)log->partition);
+    for (size_t i = 0; r->count > 0 && i < r->waiting->point.log_count; i++) {
+        const struct krc_point_log *log = &r->waiting->point.logs[i];
+        if (waited_ms(r, r->waiting, log) >= patience_ms && krc_recorder_lags(r, log))
+            return krc_fail(
+                error, KRC_E_BUSY,
+                "no new restore point: the archive has not reached offset %lld of %s-%d",
+                (long long)log->until, log->topic, (int)log->partition);
+    }
+    return KRC_OK;
 }
 
 int krc_recorder_mark_outdated(struct krc_recorder *r, int64_t since_ms, const krc_error *why,

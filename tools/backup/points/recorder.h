@@ -114,7 +114,8 @@ bool krc_recorder_is_early(struct krc_recorder *recorder);
 
 bool krc_recorder_has_waiting(const struct krc_recorder *recorder);
 
-/* Whether the oldest waiting point lacks nothing but records that the replay has yet to read. */
+/* Whether the oldest waiting point lacks nothing but records that the replay has yet to read, perhaps
+ * behind a young transaction. */
 bool krc_recorder_only_lacks_time(struct krc_recorder *recorder);
 
 /*

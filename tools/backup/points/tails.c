@@ -2,7 +2,7 @@
  * Copies the batches that follow an open transaction into a restore point.
  *
  * A replay stops at an open transaction, but a point may have records behind it.  A run that ends by
- * itself cannot wait for those, so the point carries them.
+ * itself cannot wait for those, so the point carries them.  So does a follower's point after a long wait.
  */
 #include "backup/points/observer.h"
 #include "backup/points/log_facts.h"

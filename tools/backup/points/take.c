@@ -262,12 +262,13 @@ static int put_point_offsets(const struct taking *t)
  * no tails. */
 static int put_point(struct taking *t, bool is_proven)
 {
+    enum { TAIL_BYTES = 8 << 20 }; /* for all logs together */
     explain_doubts(t, is_proven);
     KRC_TRY(put_point_logs(t));
-    if (t->means->tail_bytes == 0)
+    if (t->means->follows)
         KRC_TRY(krc_observer_remember(&t->o, &t->means->memory));
-    else if (t->cut != KRC_CUT_NONE)
-        KRC_TRY(krc_observer_copy_tails(&t->o, t->point, t->means->tail_bytes));
+    if (t->means->copies_tails && t->cut != KRC_CUT_NONE)
+        KRC_TRY(krc_observer_copy_tails(&t->o, t->point, TAIL_BYTES));
     return put_point_offsets(t);
 }
 

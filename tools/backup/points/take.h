@@ -7,9 +7,10 @@
 #include "backup/points/observer.h"
 
 struct krc_take_context {
-    bool may_read_groups;  /* becomes false once __consumer_offsets is refused */
-    size_t tail_bytes;     /* the size limit for the `tail` buffers of all logs together */
-    const char *own_group; /* the group of the backup's own members; NULL: none */
+    bool may_read_groups;            /* becomes false once __consumer_offsets is refused */
+    bool follows;                    /* another point will be taken soon */
+    bool copies_tails;               /* the point gets the records behind open transactions */
+    const char *own_group;           /* the group of the backup's own members; NULL: none */
     krc_committed_list *own_offsets; /* gets the offsets of `own_group`, which the point omits */
     /* A transaction whose extent cannot be determined leaves only its own topics unproven, instead
      * of the whole restore point. */

@@ -220,6 +220,16 @@ static int take_between_purges(struct krc_recorder *r, struct krc_waiting_point 
     return last.code;
 }
 
+/* Returns 1, like the taking of the point, unless it fails. */
+static int look_at_blockers(struct krc_recorder *r, const struct krc_waiting_point *w,
+                            krc_error *error)
+{
+    int has_young = krc_recorder_judge_blockers(r, w, error);
+    KRC_TRY(has_young);
+    r->means.copies_tails = has_young && r->means.narrows;
+    return 1;
+}
+
 int krc_recorder_take(struct krc_recorder *r, krc_error *error)
 {
     struct krc_saved_point troubles = {0};
@@ -229,6 +239,8 @@ int krc_recorder_take(struct krc_recorder *r, krc_error *error)
         rc = take_between_purges(r, &w, &troubles, error);
         if (rc < 0 && r->means.narrows && note_trouble(&w.point, &troubles, error))
             rc = 0;
+        if (rc == 1 && r->options.follows)
+            rc = look_at_blockers(r, &w, error);
         if (rc == 1 &&
             (w.point.reason[0] == '\0' || r->is_ending || w.taken_ms >= r->prefers_proven_ms))
             add_waiting(r, &w);

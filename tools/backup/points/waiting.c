@@ -13,7 +13,6 @@
 #include "scan/derive.h"
 #include "consumer/private.h"
 
-enum { TAIL_BYTES = 8 << 20 }; /* a replay that follows gets those batches later */
 enum { PATIENCE_MS = 20 * 60 * 1000, LASTING_PAUSE_MS = 10 * 1000 };
 
 /* The replay and the saving of groups say the same. */
@@ -35,9 +34,9 @@ int krc_recorder_new(struct krc_recorder **out, const krc_config *config,
     pthread_mutex_init(&r->mutex, NULL);
     r->options = options;
     r->confirmed = options.confirmed;
-    r->means = (struct krc_take_context){true, options.follows ? 0 : TAIL_BYTES,
-                                         .own_group = options.group,
-                                         .narrows = krc_runs_as_backup(config)};
+    r->means = (struct krc_take_context){
+        true, .follows = options.follows, .copies_tails = !options.follows,
+        .own_group = options.group, .narrows = krc_runs_as_backup(config)};
     r->known_topics =
         (struct krc_known_topics){config->confinement.covers, .arg = config->confinement.arg};
     if (options.follows) /* so that an alert fires if there never is one */
@@ -74,6 +73,7 @@ void krc_recorder_free(struct krc_recorder *r)
     krc_partition_map_free(&r->by_name);
     krc_partition_map_free(&r->paused);
     krc_partition_map_free(&r->given_up);
+    krc_partition_map_free(&r->blocked);
     krc_known_topics_free(&r->known_topics);
     krc_journals_free(&r->journals);
     krc_committed_list_free(r->means.own_offsets);
@@ -82,6 +82,7 @@ void krc_recorder_free(struct krc_recorder *r)
     pthread_mutex_destroy(&r->mutex);
     free(r->reports);
     free(r->pauses);
+    free(r->blockers);
     free(r);
 }
 

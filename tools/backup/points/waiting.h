@@ -25,6 +25,15 @@ struct krc_topic_pause {
     char why[300];
 };
 
+/* The open transaction that holds a partition's records back.  Times are by the monotonic clock. */
+struct krc_blocker {
+    int64_t stable;  /* where it begins; -1: the partition is not blocked */
+    int64_t seen_ms; /* when a point first saw it */
+    bool is_stuck;
+    int64_t
+        excused_ms; /* when a young transaction last explained the wait of the partition's points */
+};
+
 struct krc_waiting_point {
     struct krc_saved_point point;
     int64_t taken_ms;
@@ -51,6 +60,11 @@ struct krc_recorder {
     struct krc_confirmation confirmed;
     struct krc_known_topics known_topics;
     struct krc_watched_journals journals;
+    struct krc_partition_map
+        blocked; /* partitions that are or were blocked -> index in `blockers` */
+    struct krc_blocker *blockers;
+    size_t blocker_count;
+    int64_t judges_ms; /* when they are judged again */
 
     pthread_mutex_t mutex; /* guards the fields below */
     struct krc_partition_map by_name;
@@ -100,6 +114,17 @@ const struct krc_point_log *krc_recorder_lagging_log(struct krc_recorder *r,
 /* Finds the newest of the first `count` waiting restore points that can be published, and returns
  * the number of points up to and including it. */
 size_t krc_recorder_count_publishable(struct krc_recorder *r, size_t count);
+
+/* ---- blockers.c ------------------------------------------------------------------------------ */
+
+/* Takes note of the transactions that block a follower's new point.  Returns 1 if it has just judged
+ * one of them to be young, which it does about once a minute. */
+int krc_recorder_judge_blockers(struct krc_recorder *r, const struct krc_waiting_point *w,
+                                krc_error *error) KRC_MUST_USE;
+
+/* Returns NULL if the partition has never been blocked. */
+struct krc_blocker *krc_recorder_blocker_of(const struct krc_recorder *r,
+                                            const struct krc_point_log *log);
 
 /* ---- compacted_logs.c ------------------------------------------------------------------------ */
 

@@ -110,7 +110,7 @@ END_TEST
 START_TEST(a_recent_one_may_be_alive)
 {
     begin_hanging((int64_t)time(NULL) * 1000, 0);
-    FAILS(abort_it(), KRC_E_BUSY, "records of the last 15 minutes");
+    FAILS(abort_it(), KRC_E_BUSY, "it may be young");
     check_says(error.message, "(option include-open aborts it)");
     ck_assert_int_eq(serve_requests(KRC_API_WRITE_TXN_MARKERS), 0);
     with("include-open", "true", NULL);

@@ -220,6 +220,117 @@ START_TEST(an_end_time_fails_if_older_records_stay_hidden)
 }
 END_TEST
 
+/* ---- The coordinator ------------------------------------------------------------------------- */
+
+static const struct coordinator {
+    int64_t age_ms, timeout_ms;
+    int32_t partition;
+    int16_t listing_error, description_error; /* each occurs once */
+    bool is_hidden;
+    enum verdict verdict;
+} coordinators[] = {
+    {OLD, 60 * MINUTE, .verdict = COMPLETE},
+    {OLD, 60 * MINUTE, .listing_error = KRC_KAFKA_COORDINATOR_LOAD_IN_PROGRESS},
+    {OLD, 60 * MINUTE, .description_error = KRC_KAFKA_NOT_COORDINATOR},
+    {OLD, YOUNG, .verdict = STUCK},
+    {OLD, 60 * MINUTE, .partition = 1, .verdict = STUCK},
+    {MINUTE, 60 * MINUTE, .verdict = STUCK}, /* it describes a later transaction */
+    {OLD, 60 * MINUTE, .is_hidden = true, .verdict = STUCK},
+    {OLD, 60 * MINUTE, .description_error = KRC_KAFKA_TRANSACTIONAL_ID_NOT_FOUND, .verdict = STUCK},
+};
+
+static struct coordinator coordinator;
+
+static void answer_as_coordinator(enum krc_api_name api, void *response)
+{
+    static struct krc_listed_transaction listed;
+    static struct krc_described_transaction_topic topic;
+    static struct krc_described_transaction described;
+    name_first_time(api, response);
+    if (api == KRC_API_LIST_TRANSACTIONS) {
+        listed = (struct krc_listed_transaction){build_text("flink"), OWN, build_text("Ongoing")};
+        *(struct krc_list_transactions_response *)response =
+            (struct krc_list_transactions_response){
+                .error_code = coordinator.listing_error,
+                .transactions = &listed,
+                .transaction_count = !coordinator.is_hidden && coordinator.listing_error == 0};
+        coordinator.listing_error = 0;
+    } else if (api == KRC_API_DESCRIBE_TRANSACTIONS) {
+        topic =
+            (struct krc_described_transaction_topic){build_text("t"), &coordinator.partition, 1};
+        described = (struct krc_described_transaction){coordinator.description_error,
+                                                       listed.transactional_id,
+                                                       listed.state,
+                                                       (int32_t)coordinator.timeout_ms,
+                                                       krc_now_ms() - coordinator.age_ms,
+                                                       OWN,
+                                                       .topics = &topic,
+                                                       .topic_count = 1};
+        *(struct krc_describe_transactions_response *)response =
+            (struct krc_describe_transactions_response){.transactions = &described, 1};
+        coordinator.description_error = 0;
+    }
+}
+
+static void build_with_coordinator(const struct scene *s, const struct coordinator *c)
+{
+    build(s);
+    LOCKED((coordinator = *c, world.edit = answer_as_coordinator));
+}
+
+START_TEST(a_transaction_within_its_own_timeout_is_young)
+{
+    const struct coordinator *c = &coordinators[_i];
+    build_with_coordinator(&scenes[0], c);
+    subscribe(KRC_EARLIEST, KRC_PRESENT_END);
+    check_verdict(&(struct scene){.verdict = c->verdict}, read_five(-1));
+    if (c->is_hidden)
+        check_says(error.message, "grant Describe on its transactional id");
+}
+END_TEST
+
+START_TEST(no_coordinator_is_asked_about_a_young_transaction)
+{
+    build(&scenes[2]);
+    subscribe(KRC_EARLIEST, KRC_PRESENT_END);
+    OK(read_five(-1));
+    ck_assert_int_eq(serve_requests(KRC_API_LIST_TRANSACTIONS), 0);
+}
+END_TEST
+
+START_TEST(a_broker_before_kafka_3_leaves_the_proof_as_it_is)
+{
+    build(&scenes[0]);
+    LOCKED(world_versions(KRC_API_LIST_TRANSACTIONS, -1, -1));
+    subscribe(KRC_EARLIEST, KRC_PRESENT_END);
+    check_verdict(&scenes[0], read_five(-1));
+}
+END_TEST
+
+/* The test skips the wait for transaction.stuck.ms. */
+START_TEST(a_follower_is_warned_only_of_a_stuck_transaction)
+{
+    build_with_coordinator(&scenes[0], &coordinators[_i ? 3 : 0]);
+    subscribe(KRC_EARLIEST, KRC_NO_END);
+    expect_all(0, 0, 5);
+    struct krc_partition_fetch *fetch = handle->client->cluster.fetching.list;
+    while (fetch->index != 0)
+        fetch = fetch->next;
+    while (fetch->blocked_since_ms == 0)
+        OK(read_within(50));
+    fetch->blocked = KRC_BLOCKED_NOTED;
+    fetch->blocked_since_ms -= OLD;
+    while (_i ? fetch->blocked != KRC_BLOCKED_WARNED
+              : serve_requests(KRC_API_DESCRIBE_TRANSACTIONS) == 0)
+        OK(read_within(50));
+    OK(read_within(700));
+    if (_i)
+        check_says(stderr_text(), "has been open for at least 17 minutes");
+    else
+        ck_assert_str_eq(stderr_text(), "");
+}
+END_TEST
+
 int main(void)
 {
     TCase *tc = begin_tests("consumer/read/stuck", set_up, tear_down);
@@ -234,5 +345,10 @@ int main(void)
     tcase_add_test(tc, a_short_timeout_waits_for_the_verdict);
     tcase_add_loop_test(tc, an_end_offset_waits_only_for_a_young_transaction, 0, 2);
     tcase_add_loop_test(tc, an_end_time_fails_if_older_records_stay_hidden, 0, 2);
+    tcase_add_loop_test(tc, a_transaction_within_its_own_timeout_is_young, 0,
+                        sizeof coordinators / sizeof *coordinators);
+    tcase_add_test(tc, no_coordinator_is_asked_about_a_young_transaction);
+    tcase_add_test(tc, a_broker_before_kafka_3_leaves_the_proof_as_it_is);
+    tcase_add_loop_test(tc, a_follower_is_warned_only_of_a_stuck_transaction, 0, 2);
     return end_tests("consumer/read/stuck", tc);
 }

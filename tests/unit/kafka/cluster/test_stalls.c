@@ -62,7 +62,7 @@ START_TEST(without_faults)
 }
 END_TEST
 
-START_TEST(an_open_transaction_gets_a_note_and_much_later_a_warning)
+START_TEST(an_open_transaction_gets_one_note)
 {
     begin();
     put_txn(p, 7, 5);
@@ -76,10 +76,6 @@ START_TEST(an_open_transaction_gets_a_note_and_much_later_a_warning)
     ck_assert_int_eq(said("note of"), 1);
     ck_assert_ptr_nonnull(strstr(sim.noted, "an open transaction has blocked offsets 11 to 15"));
     ck_assert_int_eq(sim.noted_kind, KRC_KIND_OPEN_TRANSACTION);
-    sim.is_quiet = true;
-    sim_run(15 * 60000L);
-    ck_assert_int_eq(sim.noted_kind, KRC_KIND_IDLE);
-    sim.is_quiet = false;
     put_abort(p, 7);
     well_again();
     close_readers();
@@ -511,7 +507,7 @@ static void nothing(void)
 int main(void)
 {
     const TTest *const tests[] = {without_faults,
-                                  an_open_transaction_gets_a_note_and_much_later_a_warning,
+                                  an_open_transaction_gets_one_note,
                                   a_leader_that_is_advertised_elsewhere,
                                   a_leader_that_stops,
                                   a_leader_that_stops_answering,

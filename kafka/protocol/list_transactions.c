@@ -1,7 +1,7 @@
 /*
  * Reads and writes ListTransactions requests and responses.
  */
-#include "protocol/list_transactions.h"
+#include "kafka/protocol/list_transactions.h"
 
 /* Minimum sizes on the wire, in any version. */
 enum { PRODUCER_ID_MIN = 8, TRANSACTION_MIN = 11 };

@@ -1,6 +1,6 @@
 /* DescribeTransactions: the states of transactions by transactional id. */
-#ifndef KRC_PROTOCOL_DESCRIBE_TRANSACTIONS_H
-#define KRC_PROTOCOL_DESCRIBE_TRANSACTIONS_H
+#ifndef KRC_KAFKA_PROTOCOL_DESCRIBE_TRANSACTIONS_H
+#define KRC_KAFKA_PROTOCOL_DESCRIBE_TRANSACTIONS_H
 
 #include "kafka/protocol/wire.h"
 

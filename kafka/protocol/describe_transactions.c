@@ -1,7 +1,7 @@
 /*
  * Reads and writes DescribeTransactions requests and responses.
  */
-#include "protocol/describe_transactions.h"
+#include "kafka/protocol/describe_transactions.h"
 
 /* Minimum sizes on the wire, in any version. */
 enum { TOPIC_MIN = 3, TRANSACTION_MIN = 28 };

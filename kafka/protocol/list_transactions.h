@@ -1,6 +1,6 @@
 /* ListTransactions: the transactional ids that a broker coordinates. */
-#ifndef KRC_PROTOCOL_LIST_TRANSACTIONS_H
-#define KRC_PROTOCOL_LIST_TRANSACTIONS_H
+#ifndef KRC_KAFKA_PROTOCOL_LIST_TRANSACTIONS_H
+#define KRC_KAFKA_PROTOCOL_LIST_TRANSACTIONS_H
 
 #include "kafka/protocol/wire.h"
 
