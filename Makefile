@@ -32,7 +32,7 @@ PKG     := $(if $(PKG_CONFIG_PATH),PKG_CONFIG_PATH=$(call quote,$(PKG_CONFIG_PAT
 # The library, from its lowest layer up.  scripts/layers says what each module may use.
 CORE    := base kafka offsets txnfilter store consumer
 TOOLS   := $(addprefix tools/,util protocol internal_topics batches store_tables scan \
-                              archive output replay admin backup migrate window)
+                              archive output replay admin backup migrate window scope)
 LAYERS  := $(CORE) $(TOOLS)
 LIB_SRC := $(sort $(wildcard $(foreach layer,$(LAYERS),$(layer)/*.c $(layer)/*/*.c $(layer)/*/*/*.c)))
 CMD_SRC := $(sort $(wildcard cmd/*.c cmd/*/*.c))

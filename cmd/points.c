@@ -72,7 +72,7 @@ static int load(const struct points *a, krc_restore_point_list **list, krc_error
     krc_options *options = NULL;
     int rc = KRC_OK;
     for (size_t i = 0; rc >= 0 && i < a->source.selection.count; i++)
-        rc = cmd_select_option(&options, cmd_selected_topic(&a->source.selection, i),
+        rc = cmd_select_option(&options, krc_topic_set_name(&a->source.selection, i),
                                KRC_ALL_PARTITIONS, error);
     if (rc >= 0)
         rc = krc_list_points(a->source.config, a->archive, options, list, error);
@@ -106,14 +106,14 @@ static int is_named(void *arg, const char *topic, int32_t partition)
 static int check(void *arg)
 {
     struct points *a = arg;
-    bool has_more_than_names = cmd_each_named(&a->source.selection, is_named, NULL) != 0;
+    bool has_more_than_names = krc_topic_set_each_named(&a->source.selection, is_named, NULL) != 0;
     if ((a->archive == NULL) == (a->source.log_dir == NULL))
         return cmd_usage("points: name one archive: the directory or bucket that a backup or a "
                          "replay has written (its --to)");
     if (a->archive == NULL)
         a->archive = a->source.log_dir;
     for (size_t i = 0; i < a->source.selection.count; i++)
-        has_more_than_names |= cmd_selected_topic(&a->source.selection, i)[0] == '^';
+        has_more_than_names |= krc_topic_set_name(&a->source.selection, i)[0] == '^';
     return has_more_than_names ? cmd_usage("points: -t takes only the name of a topic") : CMD_DONE;
 }
 

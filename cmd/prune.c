@@ -8,6 +8,7 @@
 #include "cmd/common/admin.h"
 #include "cmd/common/library.h"
 #include "cmd/common/matches.h"
+#include "cmd/common/partitions.h"
 #include "cmd/common/progress.h"
 #include "cmd/common/report.h"
 #include "cmd/common/run.h"

@@ -334,7 +334,7 @@ static int leave(struct reading *r, krc_error *error)
 static int watch_for_topics(struct reading *r, krc_error *error)
 {
     const struct cmd_source *source = &r->options->source;
-    const struct cmd_selection *selection = &source->selection;
+    const struct krc_topic_set *selection = &source->selection;
     int64_t start = source->from.kind == CMD_STORED ? KRC_STORED : KRC_EARLIEST;
     int64_t until = source->follows                    ? KRC_NO_END
                     : source->until.kind == CMD_TIME   ? KRC_UNTIL_TIME(source->until.number)
@@ -343,8 +343,8 @@ static int watch_for_topics(struct reading *r, krc_error *error)
     bool resumes = start == KRC_STORED && !r->is_group_store && cmd_source_is_cluster(source);
     int rc = KRC_OK;
     for (size_t i = 0; rc >= 0 && i < selection->count; i++) {
-        const char *topic = cmd_selected_topic(selection, i);
-        if (cmd_awaits_more(source) && cmd_selects_all_of(selection, i)) {
+        const char *topic = krc_topic_set_name(selection, i);
+        if (cmd_awaits_more(source) && krc_topic_set_is_whole(selection, i)) {
             rc = krc_subscribe(r->krc, topic, start, until, error);
         } else if (topic[0] == '^') {
             if (cmd_awaits_more(source))
@@ -360,8 +360,8 @@ static int watch_for_topics(struct reading *r, krc_error *error)
 /* The group assigns the partitions. */
 static int join(struct reading *r, krc_error *error)
 {
-    const struct cmd_selection *selection = &r->options->source.selection;
-    const char **topics = cmd_selected_topics(selection);
+    const struct krc_topic_set *selection = &r->options->source.selection;
+    const char **topics = krc_topic_set_names(selection);
     if (topics == NULL)
         return cmd_error(error, KRC_E_NOMEM, "out of memory");
     int rc = krc_join(r->krc, topics, selection->count, error);
@@ -372,8 +372,7 @@ static int join(struct reading *r, krc_error *error)
 static int assign(struct reading *r, krc_error *error)
 {
     const struct cmd_source *source = &r->options->source;
-    cmd_report_absent(source, r->krc);
-    int rc = cmd_list_window(source, r->krc, &r->parts, &r->count, error);
+    int rc = cmd_list_partitions(source, KRC_SCOPE_READ, r->krc, &r->parts, &r->count, error);
     r->failed |= cmd_has_failed();
     if (rc == KRC_OK) {
         read_explain_start(r->options, r->count);

@@ -8,7 +8,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/clock.h"
 #include "cmd/cmd.h"
 #include "cmd/common/decode_flags.h"
 #include "cmd/common/filter_flags.h"
@@ -97,41 +96,49 @@ static void on_result(void *arg, const struct krc_replay_result *result)
 
 /* ---- From begin to end --------------------------------------------------------------------- */
 
-/* Opens the source without the store, which the replay itself opens. */
-static int open_source(const struct cmd_source *source, krc **handle, krc_error *error)
+/* A backup has to know its partitions before its replay begins, and a point must have each topic. */
+static int replay_with_groups(struct arguments *arguments, struct krc_scope *scope,
+                              krc_error *error)
 {
-    const char *store = krc_config_get(source->config, "offset.store.file");
-    char *kept = store == NULL ? NULL : strdup(store);
-    if (store == NULL)
-        return krc_open(handle, source->config, error);
-    if (kept == NULL)
-        return cmd_error(error, KRC_E_NOMEM, "out of memory");
-    int rc = krc_config_set(source->config, "offset.store.file", "", error);
-    if (rc == KRC_OK)
-        rc = krc_open(handle, source->config, error);
-    if (rc == KRC_OK)
-        rc = krc_config_set(source->config, "offset.store.file", kept, error);
-    free(kept);
+    struct krc_replay_options *options = &arguments->options;
+    krc_config *config = arguments->source.config;
+    struct krc_ranges ranges = {0};
+    scope->needs_all = true;
+    int rc = options->join ? KRC_OK : krc_scope_resolve(scope, config, &ranges, error);
+    options->partitions = ranges.list;
+    options->partition_count = ranges.count;
+    if (options->follow && scope->range.until != KRC_NO_END)
+        options->follow_until = scope->range.until;
+    if (!options->join && (!options->follow || krc_topic_set_may_grow(scope->topics)))
+        options->wants = on_found;
+    if (rc >= 0)
+        rc = krc_back_up_resolved(config, options, &scope->range, error);
+    krc_ranges_free(&ranges);
     return rc;
 }
 
 static int run(struct arguments *arguments, krc_error *error)
 {
     struct krc_replay_options *options = &arguments->options;
+    struct krc_scope scope = cmd_scope_of(&arguments->source, KRC_SCOPE_REPLAYED);
+    const char **topics = krc_topic_set_names(scope.topics);
+    if (topics == NULL)
+        return cmd_error(error, KRC_E_NOMEM, "out of memory");
+    options->topics = topics;
+    options->topic_count = scope.topics->count;
     options->arg = arguments;
     options->progress = on_progress;
     options->event = on_event;
     options->result = on_result;
     options->failure = on_failure;
-    if (!options->join && (!options->follow || cmd_selects_unknown(&arguments->source.selection)))
-        options->wants = on_found;
     if (options->follow)
         krc_config_set_caught_up(arguments->source.config, on_caught_up);
     cmd_progress_begin(&arguments->progress, true);
-    arguments->last_data_ms = cmd_clock_ms();
-    int rc = arguments->with_groups ? krc_back_up(arguments->source.config, options, NULL, error)
-                                    : krc_replay(arguments->source.config, options, error);
+    int rc = arguments->with_groups
+                 ? replay_with_groups(arguments, &scope, error)
+                 : krc_replay_scope(arguments->source.config, options, &scope, error);
     cmd_wipe_progress();
+    free(topics);
     return rc < 0 ? rc : KRC_OK;
 }
 
@@ -148,36 +155,6 @@ static int check_end(const struct arguments *arguments, krc_error *error)
     return KRC_OK;
 }
 
-static int replay_partitions(struct arguments *arguments, krc *handle, krc_error *error)
-{
-    struct krc_replay_partition *parts = NULL;
-    size_t count = 0;
-    arguments->source.needs_all = arguments->with_groups; /* a point must have each topic */
-    cmd_report_absent(&arguments->source, handle);
-    int rc = cmd_list_window(&arguments->source, handle, &parts, &count, error);
-    krc_swap_stats(handle, NULL); /* nobody looks after its connections from now on */
-    arguments->options.partitions = parts;
-    arguments->options.partition_count = count;
-    if (rc == KRC_OK)
-        rc = run(arguments, error);
-    free(parts);
-    return rc;
-}
-
-/* A member has no `handle`: the group assigns the partitions. */
-static int replay_topics(struct arguments *arguments, krc *handle, krc_error *error)
-{
-    const struct cmd_selection *selection = &arguments->source.selection;
-    const char **topics = cmd_selected_topics(selection);
-    if (topics == NULL)
-        return cmd_error(error, KRC_E_NOMEM, "out of memory");
-    arguments->options.topics = topics;
-    arguments->options.topic_count = selection->count;
-    int rc = handle == NULL ? run(arguments, error) : replay_partitions(arguments, handle, error);
-    free(topics);
-    return rc;
-}
-
 /* Returns whether a stop may have to encode and flush many files. */
 static bool may_have_backlog(const struct arguments *arguments)
 {
@@ -189,24 +166,19 @@ static int replay_all(void *arg)
 {
     struct arguments *arguments = arg;
     krc_error error;
-    krc *handle = NULL;
     int status = CMD_DONE;
-    bool joins = arguments->options.join;
     arguments->last_data_ms = cmd_clock_ms();
     if (may_have_backlog(arguments))
         cmd_stop_allow_backlog();
     cmd_stop_begin();
     krc_config_set_interrupt(arguments->source.config, is_to_end, arguments);
-    int rc = joins ? KRC_OK : open_source(&arguments->source, &handle, &error);
-    bool is_open = rc == KRC_OK;
-    if (is_open)
-        rc = replay_topics(arguments, handle, &error);
+    int rc = run(arguments, &error);
     if (rc == KRC_E_INCOMPLETE) /* it is a finding */
         rc = KRC_OK;
-    bool has_end = !arguments->options.follow || arguments->options.follow_until != 0;
+    bool has_end = !arguments->options.follow || arguments->source.until.kind != CMD_NOT_GIVEN;
     if (rc == KRC_OK && !arguments->options.recover && (has_end || arguments->gave_up))
         rc = check_end(arguments, &error);
-    if (rc == KRC_E_INVALID && is_open) /* an option of the output */
+    if (rc == KRC_E_INVALID) /* an option of the output */
         status = cmd_usage("replay: %s", error.message);
     else if (rc < 0)
         status = arguments->reported
@@ -216,7 +188,6 @@ static int replay_all(void *arg)
                          arguments->accounts.count);
     if (replay_accounts_finish(&arguments->accounts, &arguments->source.messages, &error) < 0)
         cmd_fail(&error);
-    krc_close(handle);
     return status;
 }
 
@@ -433,7 +404,7 @@ static int check_follow(struct arguments *arguments)
 {
     const struct cmd_source *source = &arguments->source;
     if (!arguments->options.follow && !arguments->options.join && cmd_awaits_time(source) &&
-        cmd_selects_unknown(&source->selection))
+        krc_topic_set_may_grow(&source->selection))
         cmd_remark(
             "partitions that are created while the replay runs will not be read: add --follow");
     if (!arguments->options.follow)
@@ -441,9 +412,7 @@ static int check_follow(struct arguments *arguments)
     if (!cmd_source_is_cluster(source))
         return cmd_usage(
             "replay: --follow needs a cluster: krc cannot wait for new records in a log directory");
-    if (source->until.kind == CMD_TIME)
-        arguments->options.follow_until = KRC_UNTIL_TIME(source->until.number);
-    else if (source->until.kind != CMD_NOT_GIVEN)
+    if (source->until.kind != CMD_TIME && source->until.kind != CMD_NOT_GIVEN)
         return cmd_usage(
             "replay: --follow can stop only at a timestamp: leave out -e, or use --until @TIME");
     return CMD_DONE;
@@ -455,27 +424,6 @@ static int check_recovery(struct arguments *arguments)
     return status == CMD_DONE && cmd_source_is_cluster(&arguments->source)
                ? cmd_source_check(&arguments->source, "replay")
                : status;
-}
-
-/* A time to come means the present end, which moves. */
-static bool is_fixed(const struct cmd_offset_spec *from)
-{
-    return from->kind == CMD_OFFSET ||
-           (from->kind == CMD_TIME && !from->is_relative && from->number <= krc_now_ms());
-}
-
-/* The library gets only the offsets that -o leads to. */
-static int describe_start(struct cmd_source *source)
-{
-    const struct cmd_offset_spec *from = &source->from;
-    char text[24];
-    source->config->is_start_fixed = is_fixed(from);
-    source->config->is_start_moving = from->kind == CMD_BEFORE_END || from->kind == CMD_TAIL ||
-                                      (from->kind == CMD_TIME && from->is_relative);
-    source->config->is_start_tail = from->kind == CMD_TAIL;
-    snprintf(text, sizeof text, "%lld", (long long)from->number);
-    return from->kind == CMD_TIME ? cmd_configure(source->config, "replay.start.ms", text)
-                                  : CMD_DONE;
 }
 
 static int check(void *arg)
@@ -516,9 +464,7 @@ static int check(void *arg)
         return status;
     if (source->from.kind == CMD_NOT_GIVEN)
         source->from.kind = CMD_STORED;
-    status = describe_start(source);
-    if (status == CMD_DONE)
-        status = cmd_source_check(source, "replay");
+    status = cmd_source_check(source, "replay");
     if (status == CMD_DONE)
         status = cmd_configure_window(source);
     return status == CMD_DONE ? check_follow(arguments) : status;

@@ -53,7 +53,8 @@ int txns_open(const struct cmd_source *source, krc_admin **admin, krc_options **
     struct krc_replay_partition *parts = NULL;
     int rc = cmd_open_admin(source->config, NULL, true, admin, error);
     if (rc == KRC_OK)
-        rc = cmd_list_partitions(source, krc_admin_source(*admin), &parts, count, error);
+        rc = cmd_list_partitions(source, KRC_SCOPE_INSPECTED, krc_admin_source(*admin), &parts,
+                                 count, error);
     for (size_t i = 0; rc == KRC_OK && i < *count; i++)
         rc = cmd_select_option(options, parts[i].topic, parts[i].partition, error);
     free(parts);

@@ -225,7 +225,8 @@ static int verify(struct verifying *v, krc_error *error)
         cmd_set_finding_style(v->options.dump == KRC_DUMP_NOTHING ? CMD_REPORT
                                                                   : CMD_REPORT_ON_STDERR);
     if (rc == KRC_OK)
-        rc = cmd_list_partitions(&v->source, v->krc, &v->parts, &v->count, error);
+        rc = cmd_list_partitions(&v->source, KRC_SCOPE_INSPECTED, v->krc, &v->parts, &v->count,
+                                 error);
     if (rc == KRC_OK)
         rc = verify_all(v, error);
     if (rc == KRC_OK)

@@ -344,11 +344,28 @@ KRC_API void krc_config_set_caught_up(krc_config *config, krc_caught_up_fn *caug
  * start, which uses up part of the handle's "window.wait.ms".
  *
  * If deleted records may belong to the range, it raises KRC_KIND_WINDOW_UNPROVEN, and the handle's run
- * ends with KRC_E_INCOMPLETE.  With "replay.start.ms", it leaves this check to krc_replay.  Its notes go to the note callback if
- * there is one, or else to the list of findings, or else to the events.
+ * ends with KRC_E_INCOMPLETE.  Its notes go to the note callback if there is one, or else to the list
+ * of findings, or else to the events.
  */
 KRC_API int krc_list_window_starts(krc *handle, struct krc_offset_query *queries, size_t count,
                                    int64_t until, krc_error *error) KRC_MUST_USE;
+
+/* Receives a partition with the `start` and `until` to pass to krc_assign. */
+typedef void krc_range_fn(void *arg, const struct krc_replay_partition *partition);
+
+/*
+ * Finds the partitions of these names and patterns, looks up their starts as krc_replay_topics does,
+ * and calls `take` for each.  It assigns nothing, and the handle must have no assignments yet.
+ *
+ * If a named topic, a partition's directory or the start of a time range is missing, the call lists
+ * the rest, and the handle's run ends with KRC_E_INCOMPLETE.  Notes go where those of
+ * krc_list_window_starts go.
+ *   - KRC_E_NOT_FOUND: there is nothing to read, or a pattern matches no topic.
+ *   - KRC_E_INVALID: a name or a pattern is not valid, or the range ends before it starts.
+ */
+KRC_API int krc_list_ranges(krc *handle, const char *const *topics, size_t count,
+                            const struct krc_replay_range *range, krc_range_fn *take, void *arg,
+                            krc_error *error) KRC_MUST_USE;
 
 /*
  * Checks that no file of an archive is missing, before you read it.  A reader would raise

@@ -26,7 +26,7 @@
  *     wait in your own event loop              krc_descriptor
  *     receive log lines                        krc_config_set_log
  *     export metrics for Prometheus            krc_stats_text
- *     copy topics to files                     krc_replay
+ *     copy topics to files                     krc_replay_topics
  *
  * krc-admin.h inspects and changes groups and backups.  krc-bindings.h is for those who write a
  * binding for another language.
@@ -1629,11 +1629,35 @@ enum krc_replay_compression {
     KRC_REPLAY_UNCOMPRESSED,
 };
 
+/* The kinds of starts of a range. */
+enum krc_start_kind {
+    /* A replay continues its output, and starts a new one as KRC_STORED does without an offset. */
+    KRC_START_DEFAULT,
+    KRC_START_EARLIEST,   /* the log start offset */
+    KRC_START_LATEST,     /* the end that is visible at the isolation level */
+    KRC_START_OFFSET,     /* the offset `start` */
+    KRC_START_BEFORE_END, /* `start` offsets before that end */
+    KRC_START_LAST_RECORDS, /* `start` records before that end; markers and aborted ones do not count */
+    KRC_START_TIME,         /* the first record at or after `start`, in milliseconds since 1970 */
+};
+
+/* Where each partition of some topics starts and ends. */
+struct krc_replay_range {
+    enum krc_start_kind start_kind;
+    int64_t start; /* a number that is not negative, if the kind needs one */
+    int64_t until; /* as in struct krc_replay_partition */
+    /* The time in `start`, or in `until`, was computed from the current time, such as "an hour ago".
+     * The next call will have another time, which then does not contradict the output. */
+    bool is_start_relative, is_until_relative;
+};
+
 /* A partition to replay, and its range. */
 struct krc_replay_partition {
     const char *topic;
     int32_t partition;
-    int64_t start; /* as in krc_assign; ignored once output of the partition exists */
+    /* As in krc_assign.  An output that has the partition continues at its own position, and refuses
+     * a start that contradicts it. */
+    int64_t start;
     int64_t until; /* as in krc_assign; KRC_NO_END means the current end, unless `follow` is set */
 };
 
@@ -1694,7 +1718,7 @@ typedef struct krc_replay_options {
     /* Only publish what is already committed.  This needs no source, except for a member's own
      * output. */
     bool recover;
-    const char *const *topics; /* with `join`, the topics as in krc_join */
+    const char *const *topics; /* for `join` and krc_replay_topics, the topics as in krc_join */
     size_t topic_count;
     /* Called several times a second; return true to end the replay.  With `follow`, everything
      * that was read is committed first.  Otherwise, the next call continues at the last commit. */
@@ -1740,6 +1764,21 @@ typedef struct krc_replay_options {
  */
 KRC_API int krc_replay(const krc_config *config, const krc_replay_options *options,
                        krc_error *error) KRC_MUST_USE;
+
+/*
+ * Runs a replay of `topics`, as the command does.  It finds their partitions and looks up their
+ * starts, so it ignores `partitions` and `follow_until`.  With `follow`, it also reads the partitions
+ * and matching topics that are created later, unless `wants` refuses them.
+ *
+ * If `range` is NULL, as it must be with `join`, the replay continues its output up to the current
+ * end.  If a cluster lacks or denies one of several named topics, the call replays the others, and
+ * returns KRC_E_INCOMPLETE.  It has the errors of krc_replay, and these:
+ *   - KRC_E_NOT_FOUND: there is nothing to read, or, without `follow`, a pattern matches no topic.
+ *   - KRC_E_MISMATCH: the range contradicts the output.
+ *   - KRC_E_INVALID: the range ends before it starts.
+ */
+KRC_API int krc_replay_topics(const krc_config *config, const krc_replay_options *options,
+                              const struct krc_replay_range *range, krc_error *error) KRC_MUST_USE;
 
 /* ---- Findings ------------------------------------------------------------------------------- */
 

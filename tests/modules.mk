@@ -55,6 +55,7 @@ TESTS_python/krc/sql           := py/sql%
 TESTS_python/krc/sql/stacks    := py/sql py/sql_fence py/sql_transaction
 TESTS_replay/journal           := backup/runs backup/page
 TESTS_scan                     := cli/offsets cli/migrate
+TESTS_scope                    := py/ranges py/scope py/starts cli/read
 TESTS_store_tables             := unit/archive/test_commit unit/archive/test_manifest
 TESTS_txnfilter                := $(addprefix unit/consumer/test_,cases corrupt fixtures merge% missing online) \
                                   unit/kafka/cluster/test_fates

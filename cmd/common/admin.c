@@ -54,14 +54,14 @@ static int name_partition(void *arg, const char *topic, int32_t partition)
     return n->left-- == 0 ? 1 : cmd_select_option(n->options, topic, partition, n->error);
 }
 
-int cmd_select_named(krc_options **options, const struct cmd_selection *selection, krc_error *error)
+int cmd_select_named(krc_options **options, const struct krc_topic_set *selection, krc_error *error)
 {
     int rc = KRC_OK;
     for (size_t i = 0; rc >= 0 && i < selection->count; i++)
-        if (cmd_selected_topic(selection, i)[0] != '^')
-            rc = cmd_select_option(options, cmd_selected_topic(selection, i), KRC_ALL_PARTITIONS,
+        if (krc_topic_set_name(selection, i)[0] != '^')
+            rc = cmd_select_option(options, krc_topic_set_name(selection, i), KRC_ALL_PARTITIONS,
                                    error);
     return rc < 0 ? rc
-                  : cmd_each_named(selection, name_partition,
-                                   &(struct naming){options, 100000, error});
+                  : krc_topic_set_each_named(selection, name_partition,
+                                             &(struct naming){options, 100000, error});
 }

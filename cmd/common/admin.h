@@ -4,7 +4,7 @@
 
 #include <krc-admin.h>
 
-#include "cmd/common/selection.h"
+#include "cmd/common/library.h"
 
 /*
  * Opens an admin handle.  The flags override a properties file: `store` may be NULL, and without
@@ -36,7 +36,7 @@ int cmd_select_option(krc_options **options, const char *topic, int32_t partitio
 
 /* Adds the topics and partitions that the user has named to `*options`, so that the library checks
  * whether they exist. */
-int cmd_select_named(krc_options **options, const struct cmd_selection *selection,
+int cmd_select_named(krc_options **options, const struct krc_topic_set *selection,
                      krc_error *error) KRC_MUST_USE;
 
 #endif

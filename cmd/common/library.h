@@ -27,7 +27,10 @@
 #include "base/uuid.h"
 #include "consumer/config/property_help.h"
 #include "consumer/subscription.h"
+#include "replay/replay.h"
 #include "scan/scan.h"
+#include "scope/missing.h"
+#include "scope/scope.h"
 #include "kafka/protocol/rights.h"
 #include "migrate/match/hash.h"
 #include "output/decode/decoder.h"
@@ -36,6 +39,5 @@
 #include "output/selection.h"
 #include "store/store.h"
 #include "store_tables/survey.h"
-#include "window/window.h"
 
 #endif

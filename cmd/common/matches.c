@@ -7,6 +7,7 @@
 #include <krc-bindings.h>
 #include <stdlib.h>
 
+#include "cmd/common/partitions.h"
 #include "cmd/common/report.h"
 
 static bool want_and_mark(void *arg, const char *topic, int32_t partition)
@@ -32,7 +33,7 @@ const char *cmd_next_unmatched(const struct cmd_matches *m, size_t *at)
 {
     while (m->found != NULL && *at < m->source->selection.count)
         if (!m->found[(*at)++])
-            return cmd_selected_topic(&m->source->selection, *at - 1);
+            return krc_topic_set_name(&m->source->selection, *at - 1);
     return NULL;
 }
 

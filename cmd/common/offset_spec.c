@@ -1,5 +1,5 @@
 /*
- * Parses -o and --until, and resolves them to offsets.
+ * Parses -o and --until.
  */
 #include "cmd/common/offset_spec.h"
 
@@ -196,119 +196,18 @@ void cmd_explain_empty_range(const struct cmd_offset_spec *from,
                                           : "a later time, such as the next day");
 }
 
-/* ---- What is looked up ---------------------------------------------------------------------- */
-
-static void ask(struct cmd_asked *asked, enum krc_offset_kind kind, int64_t timestamp_ms)
+struct krc_replay_range cmd_range_of(const struct cmd_offset_spec *from,
+                                     const struct cmd_offset_spec *until)
 {
-    *(*asked->next)++ = (struct krc_offset_query){.topic = asked->partition->topic,
-                                                  .partition = asked->partition->partition,
-                                                  .kind = kind,
-                                                  .timestamp_ms = timestamp_ms};
-}
-
-static bool is_folder(const struct cmd_asked *asked)
-{
-    return asked->partition->path != NULL;
-}
-
-/* The end of what the isolation level shows. */
-static enum krc_offset_kind end_kind(const struct cmd_asked *asked)
-{
-    return !asked->read_uncommitted ? KRC_LAST_STABLE_OFFSET
-           : is_folder(asked)       ? KRC_LOG_END_OFFSET
-                                    : KRC_HIGH_WATERMARK;
-}
-
-void cmd_ask_from(const struct cmd_offset_spec *from, struct cmd_asked *asked)
-{
-    if (from->kind == CMD_TIME)
-        ask(asked, KRC_OFFSET_FOR_TIME, from->number);
-    if (from->kind == CMD_BEFORE_END || from->kind == CMD_TAIL) {
-        ask(asked, KRC_LOG_START_OFFSET, 0);
-        ask(asked, end_kind(asked), 0);
-    }
-}
-
-void cmd_ask_until(const struct cmd_offset_spec *until, struct cmd_asked *asked)
-{
-    if (until->kind == CMD_HIGH_WATERMARK && !is_folder(asked))
-        ask(asked, KRC_HIGH_WATERMARK, 0);
-}
-
-/* ---- What it says --------------------------------------------------------------------------- */
-
-static int take(struct cmd_asked *asked, int64_t *offset, krc_error *error)
-{
-    struct krc_offset_query *query = (*asked->next)++;
-    *offset = query->offset;
-    if (query->error.code < 0)
-        *error = query->error;
-    return query->error.code;
-}
-
-static int before_end(int64_t distance, struct cmd_asked *asked, int64_t *start, krc_error *error)
-{
-    int64_t log_start, end;
-    int rc = take(asked, &log_start, error);
-    int rc_end = take(asked, &end, error);
-    if (rc == KRC_OK && rc_end == KRC_OK)
-        *start = end - log_start > distance ? end - distance : log_start;
-    return rc < 0 ? rc : rc_end;
-}
-
-int cmd_resolve_from(const struct cmd_offset_spec *from, struct cmd_asked *asked, int64_t *start,
-                     krc_error *error)
-{
-    switch (from->kind) {
-    case CMD_TIME:
-        return take(asked, start, error);
-    case CMD_BEFORE_END:
-    case CMD_TAIL:
-        return before_end(from->number, asked, start, error);
-    case CMD_OFFSET:
-        *start = from->number;
-        return KRC_OK;
-    case CMD_END:
-        *start = KRC_LATEST;
-        return KRC_OK;
-    case CMD_STORED:
-        *start = KRC_STORED;
-        return KRC_OK;
-    default:
-        *start = KRC_EARLIEST;
-        return KRC_OK;
-    }
-}
-
-static int checkpointed(const struct krc_partition *partition, int64_t *end, krc_error *error)
-{
-    *end = partition->high_watermark;
-    if (*end >= 0)
-        return KRC_OK;
-    return cmd_error(error, KRC_E_NOT_FOUND,
-                     "%s-%" PRId32 ": no high watermark is checkpointed for it "
-                     "(replication-offset-checkpoint beside %s): choose another --until",
-                     partition->topic, partition->partition, partition->path);
-}
-
-int cmd_resolve_until(const struct cmd_offset_spec *until, struct cmd_asked *asked, int64_t *end,
-                      krc_error *error)
-{
-    switch (until->kind) {
-    case CMD_TIME:
-        *end = KRC_UNTIL_TIME(until->number);
-        return KRC_OK;
-    case CMD_HIGH_WATERMARK:
-        return is_folder(asked) ? checkpointed(asked->partition, end, error)
-                                : take(asked, end, error);
-    case CMD_OFFSET:
-        *end = until->number;
-        return KRC_OK;
-    case CMD_END:
-        *end = KRC_PRESENT_END;
-        return KRC_OK;
-    default:
-        *end = KRC_NO_END;
-        return KRC_OK;
-    }
+    static const enum krc_start_kind starts[] = {
+        [CMD_NOT_GIVEN] = KRC_START_EARLIEST, [CMD_STORED] = KRC_START_DEFAULT,
+        [CMD_EARLIEST] = KRC_START_EARLIEST,  [CMD_END] = KRC_START_LATEST,
+        [CMD_OFFSET] = KRC_START_OFFSET,      [CMD_BEFORE_END] = KRC_START_BEFORE_END,
+        [CMD_TAIL] = KRC_START_LAST_RECORDS,  [CMD_TIME] = KRC_START_TIME};
+    int64_t end = until->kind == CMD_TIME     ? KRC_UNTIL_TIME(until->number)
+                  : until->kind == CMD_OFFSET ? until->number
+                  : until->kind == CMD_END    ? KRC_PRESENT_END
+                                              : KRC_NO_END;
+    return (struct krc_replay_range){starts[from->kind], from->number, end, from->is_relative,
+                                     until->is_relative};
 }

@@ -54,25 +54,8 @@ void cmd_explain_empty_range(const struct cmd_offset_spec *from,
  */
 bool cmd_is_likely_ms(int64_t number);
 
-/*
- * These resolve a partition's start and end to the offsets that krc_assign takes.  First
- * cmd_ask_... adds the queries that are needed, then all are sent together, then cmd_resolve_...
- * reads the results in the same order; `next` advances with each query.
- */
-enum { CMD_QUERIES_MAX = 3 }; /* for a partition's start and end */
-
-struct cmd_asked {
-    const struct krc_partition *partition;
-    bool read_uncommitted;
-    struct krc_offset_query **next;
-};
-
-void cmd_ask_from(const struct cmd_offset_spec *from, struct cmd_asked *asked);
-void cmd_ask_until(const struct cmd_offset_spec *until, struct cmd_asked *asked);
-
-int cmd_resolve_from(const struct cmd_offset_spec *from, struct cmd_asked *asked, int64_t *start,
-                     krc_error *error) KRC_MUST_USE;
-int cmd_resolve_until(const struct cmd_offset_spec *until, struct cmd_asked *asked, int64_t *end,
-                      krc_error *error) KRC_MUST_USE;
+/* Returns the library's form of -o and --until.  Its end leaves out a high watermark. */
+struct krc_replay_range cmd_range_of(const struct cmd_offset_spec *from,
+                                     const struct cmd_offset_spec *until);
 
 #endif

@@ -23,23 +23,23 @@ bool cmd_next_partition(const struct cmd_source *source, const krc *handle, size
 /* Whether -t and -p select the partition.  Internal topics have to be named. */
 bool cmd_is_selected(const struct cmd_source *source, const struct krc_partition *partition);
 
-/*
- * Lists the selected partitions with their start and end offsets; the caller frees the list.
- * Partitions whose offsets cannot be found are reported as errors, and left out.  KRC_E_NOT_FOUND:
- * no partition is left.
- */
-int cmd_list_partitions(const struct cmd_source *source, krc *handle,
+/* Whether the set has the partition, also if its topic is internal. */
+bool cmd_selects(const struct krc_topic_set *selection, const char *topic, int32_t partition);
+
+/* Sets found[i] if the i-th topic selects the partition. */
+void cmd_mark_selecting(const struct krc_topic_set *selection, const char *topic, int32_t partition,
+                        bool *found);
+
+/* Returns what the flags select.  Topics and partitions that fail are reported as errors. */
+struct krc_scope cmd_scope_of(const struct cmd_source *source, enum krc_scope_use use);
+
+/* Calls krc_scope_list for that scope.  The caller frees the list. */
+int cmd_list_partitions(const struct cmd_source *source, enum krc_scope_use use, krc *handle,
                         struct krc_replay_partition **list, size_t *count,
                         krc_error *error) KRC_MUST_USE;
 
 /* Makes --until @TIME wait for open transactions.  Returns a status of the command. */
 int cmd_configure_window(const struct cmd_source *source);
-
-/* Like cmd_list_partitions, but -o @TIME has the wait and the warnings of krc_list_window_starts,
- * and a named topic that a cluster lacks or denies is an error only if no other one can be read. */
-int cmd_list_window(const struct cmd_source *source, krc *handle,
-                    struct krc_replay_partition **list, size_t *count,
-                    krc_error *error) KRC_MUST_USE;
 
 /* cmd_is_selected for a partition that no source lists: a topic named __* counts as internal.  Its
  * argument is a cmd_source. */

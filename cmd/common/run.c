@@ -69,7 +69,7 @@ int cmd_source_init(struct cmd_source *source)
 
 void cmd_source_free(struct cmd_source *source)
 {
-    cmd_selection_free(&source->selection);
+    krc_topic_set_free(&source->selection);
     cmd_untrace_config(source->config);
     krc_config_free(source->config);
 }

@@ -259,7 +259,7 @@ static int select_topic(void *target, const struct cmd_flag *flag, const char *t
 {
     (void)flag;
     return cmd_check_value(typed, value,
-                           cmd_select_topic(&((struct cmd_source *)target)->selection, value));
+                           krc_topic_set_add(&((struct cmd_source *)target)->selection, value));
 }
 
 static int select_partitions(void *target, const struct cmd_flag *flag, const char *typed,
@@ -267,7 +267,7 @@ static int select_partitions(void *target, const struct cmd_flag *flag, const ch
 {
     (void)flag;
     return cmd_check_value(typed, value,
-                           cmd_select_partitions(&((struct cmd_source *)target)->selection, value));
+                           krc_topic_set_limit(&((struct cmd_source *)target)->selection, value));
 }
 
 static bool contradicts(const struct cmd_offset_spec *now, const struct cmd_offset_spec *earlier)

@@ -9,12 +9,12 @@
 #include "cmd/common/account.h"
 #include "cmd/common/flags.h"
 #include "cmd/common/foreign.h"
+#include "cmd/common/library.h"
 #include "cmd/common/offset_spec.h"
-#include "cmd/common/selection.h"
 
 struct cmd_source {
     krc_config *config;
-    struct cmd_selection selection;
+    struct krc_topic_set selection;
     struct cmd_offset_spec from, until;
     /* The maximum number of records to read, or 0 for no limit. */
     int64_t max_messages;
@@ -29,7 +29,6 @@ struct cmd_source {
     bool follows;      /* read a cluster past its current end offsets */
     bool any_topic;    /* -t may be absent */
     bool may_be_empty; /* accept a cluster without topics */
-    bool needs_all;    /* a missing topic stops the others too */
     /* The command reads only log directories, and refuses a cluster. */
     bool only_folders;
     enum cmd_auto_commit auto_commit;

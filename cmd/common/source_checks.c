@@ -195,7 +195,7 @@ int cmd_source_check_join(const struct cmd_source *source, const char *command, 
                          "--until, or use --commit instead of --join",
                          command, end);
     for (size_t i = 0; i < source->selection.count; i++)
-        if (!cmd_selects_all_of(&source->selection, i))
+        if (!krc_topic_set_is_whole(&source->selection, i))
             return cmd_usage("%s: --join gets its partitions from the group: leave out -p, or use "
                              "--commit instead of --join",
                              command);

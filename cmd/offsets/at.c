@@ -223,7 +223,8 @@ int offsets_at(const struct offsets_options *options)
     cmd_advise_for(KRC_API_METADATA);
     int rc = krc_open(&l.krc, options->source.config, &error);
     if (rc == KRC_OK)
-        rc = cmd_list_partitions(&options->source, l.krc, &l.parts, &l.count, &error);
+        rc = cmd_list_partitions(&options->source, KRC_SCOPE_INSPECTED, l.krc, &l.parts, &l.count,
+                                 &error);
     if (rc == KRC_OK)
         rc = list_all(&l, &error);
     free(l.parts);

@@ -246,7 +246,7 @@ static bool has_source(const struct migrate *m)
 /* It accepts the rest of the migration's command line, unless that would undo too much. */
 static int check_undo(const struct migrate *m)
 {
-    const struct cmd_selection *selection = &m->from.source.selection;
+    const struct krc_topic_set *selection = &m->from.source.selection;
     if (selection->count > 0 || selection->partitions != NULL ||
         (m->to_group != NULL && m->group_count == 0))
         return cmd_usage(COMMAND ": --undo reverts whole groups, not single topics or partitions: "

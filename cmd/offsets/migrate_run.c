@@ -68,11 +68,11 @@ static int report_unselected(const struct migrate *m, const krc_committed_list *
 /* Removes the topics from `unknown` that the source has, and that merely have no committed offset. */
 static int keep_missing(const struct migrate *m, size_t *unknown, size_t *count, krc_error *error)
 {
-    const struct cmd_known logs = {.handle = krc_admin_source(m->from.admin)};
+    const struct krc_existing logs = {.handle = krc_admin_source(m->from.admin)};
     size_t *missing, missing_count, kept = 0;
     if (logs.handle == NULL || *count == 0)
         return KRC_OK;
-    int rc = cmd_find_unknown(&logs, &m->from.source.selection, &missing, &missing_count, error);
+    int rc = krc_find_unmatched(&logs, &m->from.source.selection, &missing, &missing_count, error);
     for (size_t i = 0; i < *count; i++)
         for (size_t k = 0; k < missing_count; k++)
             if (missing[k] == unknown[i])
@@ -86,8 +86,8 @@ static int keep_missing(const struct migrate *m, size_t *unknown, size_t *count,
 static int check_selected(const struct migrate *m, const krc_committed_list *all, krc_error *error)
 {
     char has_no[400] = "no selected group has a committed offset of";
-    const struct cmd_selection *selection = &m->from.source.selection;
-    const struct cmd_known known = {.has_no = has_no, .list = all};
+    const struct krc_topic_set *selection = &m->from.source.selection;
+    const struct krc_existing known = {.has_no = has_no, .list = all};
     const struct krc_committed *row;
     size_t count = 0, *unknown, unknown_count;
     for (size_t i = 0; (row = krc_committed_at(all, i)) != NULL; i++)
@@ -96,11 +96,11 @@ static int check_selected(const struct migrate *m, const krc_committed_list *all
     if (migrate_only_group(m) != NULL)
         snprintf(has_no, sizeof has_no, "group \"%s\" has no committed offset of",
                  migrate_only_group(m));
-    int rc = cmd_find_unknown(&known, selection, &unknown, &unknown_count, error);
+    int rc = krc_find_unmatched(&known, selection, &unknown, &unknown_count, error);
     if (rc == KRC_OK && count > 0)
         rc = keep_missing(m, unknown, &unknown_count, error);
     if (rc == KRC_OK && unknown_count > 0)
-        rc = cmd_missing_selected(&known, selection, unknown[0], error);
+        rc = krc_fail_unmatched(&known, selection, unknown[0], error);
     free(unknown);
     if (rc < 0 || count > 0)
         return rc;

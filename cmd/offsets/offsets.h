@@ -9,7 +9,7 @@
 #include "cmd/common/admin.h"
 #include "cmd/common/command.h"
 #include "cmd/common/library.h"
-#include "cmd/common/missing.h"
+#include "cmd/common/partitions.h"
 #include "cmd/common/source.h"
 
 struct offsets_options;
@@ -70,7 +70,7 @@ int offsets_groups(const struct offsets_options *options);
 bool offsets_have_log(const struct offsets_options *options);
 
 /* Describes which partitions exist, for error messages about missing topics. */
-struct cmd_known offsets_logs(const struct offsets_options *options, const krc_admin *admin);
+struct krc_existing offsets_logs(const struct offsets_options *options, const krc_admin *admin);
 
 /* Opens an admin handle for the store, cluster or log directory that the flags name.  Close the
  * handle even after an error. */
@@ -149,7 +149,7 @@ void offsets_report_group_members(const struct krc_group *group);
 void offsets_report_members(const krc_group_list *groups, const krc_committed_list *list);
 
 /* Copies the rows that -t and -p select to a new list.  Free that list even after an error. */
-int offsets_select(const struct cmd_selection *selection, const krc_committed_list *all,
+int offsets_select(const struct krc_topic_set *selection, const krc_committed_list *all,
                    krc_committed_list **selected, krc_error *error) KRC_MUST_USE;
 
 /* Adds the rows of one group to another list. */

@@ -35,10 +35,10 @@ static int choose(struct planning *planning, const char *topic, int32_t partitio
 
 static int missing_log(struct planning *planning, const char *topic, int32_t partition)
 {
-    const struct cmd_known known = offsets_logs(planning->options, planning->admin);
+    const struct krc_existing known = offsets_logs(planning->options, planning->admin);
     char text[16];
     snprintf(text, sizeof text, "%" PRId32, partition);
-    return cmd_missing_topic(&known, topic, text, planning->error);
+    return krc_fail_missing_topic(&known, topic, text, planning->error);
 }
 
 static int choose_named(void *arg, const char *topic, int32_t partition)
@@ -60,8 +60,8 @@ static int check_selected(const struct offsets_options *options, const krc_admin
                           krc_error *error)
 {
     size_t *unknown, count;
-    int rc = cmd_find_unknown(&(struct cmd_known){.list = chosen}, &options->source.selection,
-                              &unknown, &count, error);
+    int rc = krc_find_unmatched(&(struct krc_existing){.list = chosen}, &options->source.selection,
+                                &unknown, &count, error);
     if (count > 0)
         rc = offsets_missing(options, admin, all, unknown[0], error);
     free(unknown);
@@ -72,23 +72,23 @@ static int check_selected(const struct offsets_options *options, const krc_admin
  * topics.  Without -t, or with --all-groups, those are the topics that the group has read. */
 static int choose_selected(struct planning *planning)
 {
-    const struct cmd_selection *selection = &planning->options->source.selection;
+    const struct krc_topic_set *selection = &planning->options->source.selection;
     const struct krc_committed *row;
     const krc *source = krc_admin_source(planning->admin);
-    const struct cmd_known current = {.list = planning->current.list};
+    const struct krc_existing current = {.list = planning->current.list};
     struct krc_partition log;
     int rc = KRC_OK;
     for (size_t i = 0; rc == KRC_OK && (row = krc_committed_at(planning->current.list, i)); i++)
         rc = choose(planning, row->topic, row->partition);
     if (rc == KRC_OK && !planning->options->all_groups)
-        rc = cmd_each_named(selection, choose_named, planning);
+        rc = krc_topic_set_each_named(selection, choose_named, planning);
     enum offsets_target target = planning->options->target;
     bool names_topics = selection->count > 0;
     bool any_log = source != NULL && (names_topics || (target != SHIFT_BY && target != TO_CURRENT));
     bool any_topic = names_topics && !planning->options->all_groups;
     for (size_t i = 0; any_log && rc == KRC_OK && krc_source_partition(source, i, &log); i++)
         if (cmd_selects(selection, log.topic, log.partition) &&
-            (any_topic || cmd_knows_topic(&current, log.topic)))
+            (any_topic || krc_topic_exists(&current, log.topic)))
             rc = choose(planning, log.topic, log.partition);
     if (rc < 0 || planning->options->all_groups)
         return rc;

@@ -9,7 +9,7 @@
 #include "cmd/common/verdict.h"
 #include "cmd/offsets/offsets.h"
 
-int offsets_select(const struct cmd_selection *selection, const krc_committed_list *all,
+int offsets_select(const struct krc_topic_set *selection, const krc_committed_list *all,
                    krc_committed_list **selected, krc_error *error)
 {
     const struct krc_committed *row;
@@ -104,11 +104,12 @@ void offsets_free(struct offsets_rows *rows)
     krc_committed_list_free(rows->all);
 }
 
-struct cmd_known offsets_logs(const struct offsets_options *options, const krc_admin *admin)
+struct krc_existing offsets_logs(const struct offsets_options *options, const krc_admin *admin)
 {
-    return (struct cmd_known){.has_no = options->source.has_servers ? "the cluster has no"
-                                                                    : "the log directories have no",
-                              .handle = krc_admin_source(admin)};
+    return (struct krc_existing){.has_no = options->source.has_servers
+                                               ? "the cluster has no"
+                                               : "the log directories have no",
+                                 .handle = krc_admin_source(admin)};
 }
 
 /* Distinguishes a topic without committed offsets from one that does not exist. */
@@ -116,10 +117,10 @@ int offsets_missing(const struct offsets_options *options, const krc_admin *admi
                     const krc_committed_list *all, size_t i, krc_error *error)
 {
     char has_no[400];
-    const char *topic = cmd_selected_topic(&options->source.selection, i);
-    struct cmd_known known = offsets_logs(options, admin);
-    if (known.handle != NULL && topic[0] != '^' && !cmd_knows_topic(&known, topic))
-        return cmd_missing_topic(&known, topic, NULL, error);
+    const char *topic = krc_topic_set_name(&options->source.selection, i);
+    struct krc_existing known = offsets_logs(options, admin);
+    if (known.handle != NULL && topic[0] != '^' && !krc_topic_exists(&known, topic))
+        return krc_fail_missing_topic(&known, topic, NULL, error);
     if (options->file != NULL)
         snprintf(has_no, sizeof has_no, "the file has no offset of");
     else if (options->group_count > 1)
@@ -128,17 +129,17 @@ int offsets_missing(const struct offsets_options *options, const krc_admin *admi
         snprintf(has_no, sizeof has_no, "no group has a committed offset of");
     else
         snprintf(has_no, sizeof has_no, "group \"%s\" has no committed offset of", options->group);
-    known = (struct cmd_known){.has_no = has_no, .list = all};
-    return cmd_missing_selected(&known, &options->source.selection, i, error);
+    known = (struct krc_existing){.has_no = has_no, .list = all};
+    return krc_fail_unmatched(&known, &options->source.selection, i, error);
 }
 
 bool offsets_report_missing(const struct offsets_options *options, const krc_admin *admin,
                             const struct offsets_rows *rows)
 {
-    const struct cmd_known selected = {.list = rows->list};
+    const struct krc_existing selected = {.list = rows->list};
     krc_error error;
     size_t *unknown, count;
-    if (cmd_find_unknown(&selected, &options->source.selection, &unknown, &count, &error) < 0)
+    if (krc_find_unmatched(&selected, &options->source.selection, &unknown, &count, &error) < 0)
         return cmd_fail(&error) == CMD_FAILED;
     for (size_t i = 0; i < count; i++) {
         (void)offsets_missing(options, admin, rows->all, unknown[i], &error);
@@ -204,9 +205,9 @@ bool offsets_have_log(const struct offsets_options *options)
 
 /* A list of all topics leaves out those that we may not describe; asked by name, a broker says so.
  * Those that do not exist are reported later. */
-static int load_topics(const struct cmd_selection *selection, krc *source, krc_error *error)
+static int load_topics(const struct krc_topic_set *selection, krc *source, krc_error *error)
 {
-    const char **topics = cmd_selected_topics(selection);
+    const char **topics = krc_topic_set_names(selection);
     size_t count = 0;
     if (topics == NULL)
         return cmd_error(error, KRC_E_NOMEM, "out of memory");

@@ -105,14 +105,14 @@ static int print_verdicts(const struct translate *t, krc_error *error)
 /* The library refuses a topic of which only some partitions are selected. */
 static int select_topics(struct translate *t, krc_error *error)
 {
-    const struct cmd_selection *selection = &t->sides.from.source.selection;
-    const struct cmd_known known = {"the input has no",
-                                    .list = krc_translation_partitions(t->translation)};
+    const struct krc_topic_set *selection = &t->sides.from.source.selection;
+    const struct krc_existing known = {"the input has no",
+                                       .list = krc_translation_partitions(t->translation)};
     const struct krc_committed *row, *before = NULL;
     size_t *unknown, count, selected = 0;
-    int rc = cmd_find_unknown(&known, selection, &unknown, &count, error);
+    int rc = krc_find_unmatched(&known, selection, &unknown, &count, error);
     if (count > 0)
-        rc = cmd_missing_selected(&known, selection, unknown[0], error);
+        rc = krc_fail_unmatched(&known, selection, unknown[0], error);
     free(unknown);
     for (size_t i = 0; rc == KRC_OK && (row = krc_committed_at(known.list, i)) != NULL; i++) {
         bool is_selected = cmd_selects(selection, row->topic, row->partition);

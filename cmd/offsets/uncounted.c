@@ -9,7 +9,7 @@
 #include "cmd/offsets/offsets.h"
 
 /* Lists the selected partitions without a row, of the topics in which a group has one. */
-static int list_without_row(const struct cmd_selection *selection, const krc *logs,
+static int list_without_row(const struct krc_topic_set *selection, const krc *logs,
                             const krc_committed_list *list, krc_committed_list *without)
 {
     const struct krc_committed *row, *last = NULL;

@@ -87,8 +87,8 @@ struct krc_config {
     int64_t max_decompressed_bytes;
     int64_t skip_corrupt;
     int64_t archive_history; /* archive.history, or 0 if unset */
-    int64_t archive_start_ms, replay_start_ms, window_wait_ms, transaction_stuck_ms;
-    bool has_window_starts; /* krc_list_window_starts has judged the handle's range */
+    int64_t archive_start_ms, window_wait_ms, transaction_stuck_ms;
+    bool has_window_starts; /* tools/window/ has judged the range of time that is read */
     int64_t log_gaps;       /* enum krc_gap_setting */
     int64_t commit_interval_bytes;
     int64_t commit_interval_ms;
@@ -179,11 +179,6 @@ struct krc_config {
         bool (*selects)(const void *selection, const char *topic, int32_t partition);
         const void *selection;
     } archived;
-    /* A replay's start position is the same in every run, unlike a start such as "an hour ago". */
-    bool is_start_fixed;
-    /* The start offsets of a replay are relative to the end of the log, or to the clock. */
-    bool is_start_moving;
-    bool is_start_tail;     /* they are those of the last records of each partition */
     krc_stats *stats;       /* receives the metrics; may be NULL */
     krc_findings *findings; /* receives the findings; may be NULL */
     char ignored[480];      /* a note that names the properties without effect, or "" */

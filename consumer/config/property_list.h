@@ -139,10 +139,6 @@ enum {
     P_FLAG(P_REPLAYS, "replay.new.schema", "false", accepts_new_schema, \
         "Lets a run continue although a schema file has changed, or the registry now has another " \
         "schema for a stored id, which is then replaced (--new-schema)."), \
-    P_NUMBER(P_INTERNAL, "replay.start.ms", "milliseconds", "-1", krc_value_number, \
-        replay_start_ms, -1, INT64_MAX, \
-        "The timestamp from which a replay's start offsets were looked up, so that the replay can " \
-        "report deleted records; -1 means none. The command and krc.replay set it."), \
     P_FLAG(P_DECODING, "columns.portable", "false", portable_columns, \
         "Restricts Parquet and Arrow to the types and encodings that all query engines read, " \
         "and gives columns to JSON that has a schema (--portable)."), \

@@ -353,9 +353,6 @@ krc_config *krc_config_copy(const krc_config *config)
     copy->policy = config->policy;
     copy->supervisor = config->supervisor;
     copy->archived = config->archived;
-    copy->is_start_fixed = config->is_start_fixed;
-    copy->is_start_moving = config->is_start_moving;
-    copy->is_start_tail = config->is_start_tail;
     copy->stats = config->stats;
     copy->findings = config->findings;
     krc_config_share_tokens(copy, config);

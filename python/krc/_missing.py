@@ -99,11 +99,6 @@ class Missing:
         elif event.type is EventType.CAUGHT_UP:
             self.behind.discard((event.topic, event.partition))
 
-    def note_left_out(self, event: Event) -> None:
-        error = errors.IncompleteError(event.message)
-        error.topic, error.partition, error.kind = event.topic, event.partition, Kind.END_INCOMPLETE
-        self._add(error)
-
     def defers(self, failure: errors.Error) -> bool:
         if is_deferred := self.is_in_block and is_incomplete_end(failure):
             self._add(failure)

@@ -68,6 +68,11 @@ class ReplayPartition(Structure):
     _fields_ = [("topic", c_char_p), ("partition", c_int32), *fields(c_int64, "start until")]
 
 
+class ReplayRange(Structure):
+    _fields_ = [("start_kind", c_int), *fields(c_int64, "start until"),
+                *fields(c_bool, "is_start_relative is_until_relative")]
+
+
 class ReplayProgress(Structure):
     _fields_ = fields(c_int64, "records bytes offsets total_offsets")
 
@@ -128,7 +133,7 @@ class Finding(Structure):
                 *fields(c_void_p, "event error"), ("kind", c_int)]
 
 
-Wants = CFUNCTYPE(c_bool, c_void_p, c_char_p, c_int32)
+TakeRange = CFUNCTYPE(None, c_void_p, POINTER(ReplayPartition))
 OnToken = CFUNCTYPE(c_bool, c_void_p, c_void_p, c_size_t, POINTER(c_int64))
 OnEvent = CFUNCTYPE(None, c_void_p, POINTER(Event))
 
@@ -147,6 +152,8 @@ class ReplayOptions(Structure):
                 ("failure", CFUNCTYPE(None, c_void_p, POINTER(Error)))]
 
 
+START_DEFAULT, START_EARLIEST, START_LATEST, START_OFFSET = range(4)
+START_TIME = 6
 NOT_ASKED = -4
 STAGE_EXACTLY, STAGE_PAST_MARKERS = range(2)
 BROKER_UNUSED, BROKER_CONNECTING, BROKER_DOWN, BROKER_UP = range(4)
@@ -175,7 +182,6 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_findings_free": (None, P),
     "krc_findings_add_event": (None, P, POINTER(Event)),
     "krc_findings_add_error": (None, P, ERROR),
-    "krc_findings_add_absent": (None, P, P, Wants, P, c_int64),
     "krc_finding_at": (POINTER(Finding), P, c_size_t),
     "krc_findings_count_of": (c_int64, P, c_char_p),
     "krc_findings_verdict": (c_int, P, c_bool),
@@ -200,7 +206,8 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_begin_staging": (c_int, P, c_int, c_int, ERROR),
     "krc_next_staged_commit": (c_bool, P, POINTER(StagedCommit)),
     "krc_swap_timeout": (c_int, P, c_int),
-    "krc_list_window_starts": (c_int, P, POINTER(OffsetQuery), c_size_t, c_int64, ERROR),
+    "krc_list_ranges": (c_int, P, POINTER(c_char_p), c_size_t, POINTER(ReplayRange), TakeRange, P,
+                        ERROR),
     "krc_list_offsets": (c_int, P, POINTER(OffsetQuery), c_size_t, ERROR),
     "krc_log_offsets": (c_int, *PARTITION, POINTER(LogOffsets), ERROR),
     "krc_offset_for_time": (c_int, *PARTITION, c_int64, POINTER(c_int64), ERROR),
@@ -254,7 +261,7 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_arrow_fill": (c_int, P, P, c_int, ERROR),
     "krc_arrow_schema": (c_int, P, P, ERROR),
     "krc_arrow_take": (c_int, P, P, ERROR),
-    "krc_replay": (c_int, P, POINTER(ReplayOptions), ERROR),
+    "krc_replay_topics": (c_int, P, POINTER(ReplayOptions), POINTER(ReplayRange), ERROR),
 }
 
 

@@ -5,7 +5,6 @@ from collections.abc import Iterable, Iterator, Mapping
 from datetime import datetime
 
 from . import _native, errors
-from ._absent import absent_partitions
 from ._arrow import Builder, schema_error_of
 from ._calls import ROUTINE, Config, Path, Properties, borrowed, topic_names
 from ._consumer import Consumer
@@ -13,7 +12,7 @@ from ._findings import Findings
 from ._missing import is_incomplete_end
 from ._native import lib
 from ._types import EARLIEST, NO_END, PRESENT_END, Account, EventType, Kind, until_time
-from ._window import announce_future, bound, is_time, list_offsets, window_starts
+from ._window import announce_future, bound, is_time, list_offsets, list_starts
 
 Place = tuple[str, int]
 
@@ -27,8 +26,9 @@ def read(properties: Properties, *topics: str | Iterable[str], config_file: Path
          start: int | datetime = EARLIEST, until: int | datetime = PRESENT_END,
          allow_loss: bool = False, findings: Findings | None = None) -> "Range":
     """The committed records of these topics, for pyarrow.table(), polars.DataFrame(),
-    pandas.DataFrame.from_arrow() or a query of DuckDB.  `start` and `until` are per partition:
-    an offset, or the first record at or after a datetime (a naive one is local time).
+    pandas.DataFrame.from_arrow() or a query of DuckDB.  A leading ^ makes a topic a regular
+    expression.  `start` and `until` are per partition: an offset, or the first record at or after a
+    datetime (a naive one is local time).
 
     The properties "decode.key", "decode.value", "columns.portable" and "record.filter" apply.  A
     file's "group.id", "isolation.level" and "auto.offset.reset" do not.  In a cluster, an `until`
@@ -81,7 +81,7 @@ class Range:
         with sampler(properties, config_file) as consumer:
             self._properties, self._config_file = dict(properties), config_file
             self._topics, self._findings = topics, findings
-            partitions = consumer.partitions(*topics)
+            partitions = [*list_starts(consumer, topics, EARLIEST, PRESENT_END)]
             strict = {"arrow.strict": not allow_loss}
             self._builder = Builder(Config({**properties, **strict}, config_file, None, findings))
             announce_future(self._builder.config, until)
@@ -157,12 +157,9 @@ class Reading:
         """Looks the partitions up again, because some may have been added since the last use."""
         range = self.range
         lib.krc_arrow_report(range._builder.pointer)  # of a use that ended early
-        self.partitions = consumer.partitions(*range._topics)
-        absent = absent_partitions(consumer, range._topics, range._until, range._findings)
-        if absent is not None:
-            self.report_loss(absent.message)
-        starts = window_starts(consumer, self.partitions, range._start, range._until)
-        if early_ends := range._assign(consumer, dict(zip(self.partitions, starts, strict=True))):
+        starts = list_starts(consumer, range._topics, range._start, range._until)
+        self.partitions = [*starts]
+        if early_ends := range._assign(consumer, starts):
             try:
                 range._judge(early_ends)
             except errors.Error as failure:

@@ -4,22 +4,17 @@ from datetime import datetime
 from typing import Any, Literal
 
 from . import _native, errors
-from ._absent import absent_partitions
-from ._calls import (Config, Path, Properties, Worker, address, borrowed, exception_of, integer,
-                     log, logged_event, text, texts, values_of)
-from ._consumer import Consumer
+from ._calls import (Config, Path, Properties, address, borrowed, exception_of, integer, log,
+                     logged_event, text, texts, values_of)
 from ._findings import Findings
-from ._lists import monotonic
 from ._missing import Missing
 from ._native import lib
 from ._stats import Stats
-from ._types import (EARLIEST, NO_END, STORED, Event, EventType, Kind, Progress, ReplayResult,
-                     until_time)
-from ._window import SHORT_RANGE, announce_future, bound, is_time, range_shortfalls, window_starts
+from ._types import EARLIEST, NO_END, STORED, Event, Progress, ReplayResult
+from ._window import announce_future, bound, range_of
 
 FORMATS = ("jsonl", "raw", "segment", "parquet")
 COMPRESSIONS = (None, "gzip", "zstd", "lz4", "none")
-WAIT = "window.wait.ms"
 
 
 def replay(properties: Properties, *topics: str, to: Path, config_file: Path | None = None,
@@ -38,6 +33,8 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
            findings: Findings | None = None) -> list[ReplayResult]:
     """Writes topics to a directory, "sqlite:FILE" or "s3://BUCKET/PREFIX", as `krc replay` does.
 
+    A leading ^ makes a topic a regular expression.
+
     After a crash, call it again.  It ends at the current end, or with `follow`, when `stop` returns
     true.  Callbacks run one at a time in any thread; an exception in one stops the replay, and is
     raised here.
@@ -55,24 +52,9 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
     "value.at,value.sent_at", chooses the directory of `partition_by` in place of the record's
     timestamp.  krc_replay_options in krc.h has the rest.
     """
-    if not topics:
-        raise errors.InvalidError("replay() needs at least one topic")
     if start is None:
-        start = EARLIEST if join else default_start(properties)
+        start = STORED if join else default_start(properties)
     start, until = bound(start, "start"), bound(until, "until")
-    if is_time(start):
-        if until < start:
-            raise errors.InvalidError("start is after until")
-        properties = {**properties, "replay.start.ms": start - until_time(0)}
-    patience_ms, began = None, monotonic()
-    if is_time(until):
-        config = Config(properties, config_file, None)
-        patience_ms = int(lib.krc_config_get(config.pointer, text(WAIT)))
-        if not follow:
-            announce_future(config, until)
-    if join and (start, until) != (EARLIEST, NO_END):
-        raise errors.InvalidError("join cannot be combined with start or until: "
-                                  "a member continues at the group's offsets")
     if partition_by is not None:
         properties = {**properties, "partition.by": partition_by}
     if time_field is not None:
@@ -86,29 +68,18 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
         compression_level=integer(compression_level, 32), base64=base64, jobs=integer(jobs, 32),
         rotate_bytes=integer(rotate_bytes), rotate_hours=integer(rotate_hours, 32),
         max_records=integer(max_records), new_history=new_history, follow=follow, join=join,
-        recover=recover, follow_until=0 if until == NO_END else integer(until))
+        recover=recover)
     if delimiter is not None:
         options.delimiter = _native.Bytes(address(delimiter), len(delimiter))
     options.topics, options.topic_count = texts(topics), len(topics)
     missing = Missing(takes_events=on_event is not None or findings is not None)
-
-    def take_absent(event: Event) -> None:
-        if event.type is EventType.LOST or event.kind is Kind.WINDOW_UNPROVEN:
-            missing.note_left_out(event)
-        if on_event is not None:
-            on_event(event)
-
-    if not join and not name_partitions(options, properties, config_file, topics, start, until,
-                                        stop, take_absent, findings):
-        return []
-    if patience_ms is not None:  # the start and the end of a range share one wait
-        waited_ms = int((monotonic() - began) * 1000)
-        properties = {**properties, WAIT: max(0, patience_ms - waited_ms)}
-    run = Run(options, topics, stop, on_event or missing.note, on_progress)
+    run = Run(options, stop, on_event or missing.note, on_progress)
     config = Config(borrowed(properties, "replay"), config_file,
                     stats._pointer if stats else None, findings)
+    if not follow:
+        announce_future(config, until)
     try:
-        results = run.run(config)
+        results = run.run(config, range_of(start, until))
     except BaseException as failure:
         missing.raise_all(failure)
         raise
@@ -123,48 +94,6 @@ def default_start(properties: Properties) -> int:
     return STORED if policy in (b"nearest", b"earliest") else EARLIEST
 
 
-def name_partitions(options: _native.ReplayOptions, properties: Properties, file: Path | None,
-                    topics: Sequence[str], start: int, until: int,
-                    stop: Callable[[], bool], on_event: Callable[[Event], object],
-                    findings: Findings | None) -> bool:
-    """False if it was stopped."""
-    without_offsets = {**properties, "offset.store.file": "", "enable.auto.commit": False,
-                       "commit.to.group": False}
-    own = Findings() if findings is None else findings
-    known = own.count(SHORT_RANGE)
-    with Consumer(borrowed(without_offsets, "read"), config_file=file, findings=own) as source:
-        rows = [_native.ReplayPartition(text(topic), partition, integer(first), until)
-                for (topic, partition), first in starts_of(source, topics, start, until, stop)]
-        if rows and (absent := absent_partitions(source, topics, until, findings)) is not None:
-            on_event(absent)
-        for shortfall in range_shortfalls(own, known):
-            on_event(shortfall)
-    options.partitions = (_native.ReplayPartition * len(rows))(*rows)
-    options.partition_count = len(rows)
-    return bool(rows)
-
-
-def starts_of(source: Consumer, topics: Sequence[str], start: int, until: int,
-              stop: Callable[[], bool]) -> list[tuple[tuple[str, int], int]]:
-    """Each partition with its start.  Empty if it was stopped; closing `source` then ends the
-    worker."""
-    found: list[tuple[tuple[str, int], int]] = []
-
-    def find() -> None:
-        places = source.partitions(*topics)
-        found.extend(zip(places, window_starts(source, places, start, until), strict=True))
-    worker = Worker(find)
-    worker.start()
-    worker.join(0.1)
-    while worker.is_alive():
-        if stop():
-            return []
-        worker.join(0.1)
-    if worker.errors:
-        raise worker.errors.pop()
-    return found
-
-
 def choice(value: object, choices: Sequence[object]) -> int:
     if value not in choices:
         raise errors.InvalidError(f"{value!r} is not one of {choices}")
@@ -172,20 +101,24 @@ def choice(value: object, choices: Sequence[object]) -> int:
 
 
 class Run:
-    """One call of krc_replay, with callbacks that may raise exceptions."""
+    """One call of krc_replay_topics, with callbacks that may raise exceptions."""
 
-    def __init__(self, options: _native.ReplayOptions, topics: Sequence[str],
+    def __init__(self, options: _native.ReplayOptions,
                  stop: Callable[[], bool], on_event: Callable[[Event], object],
                  on_progress: Callable[[Progress], object]) -> None:
         self.options = options
         self.results: list[ReplayResult] = []
         self.raised: BaseException | None = None
-        self.on("stop", lambda: self.raised is not None or bool(stop()))
-        self.on("wants", lambda partition: partition.contents.topic.decode() in topics)
+        self.is_stopped = False
+        self.on("stop", lambda: self.stops(stop))
         self.on("event", lambda event: on_event(logged_event(event.contents)))
         self.on("progress", lambda progress: on_progress(Progress(*values_of(progress.contents))))
         self.on("result", lambda got: self.results.append(ReplayResult(*values_of(got.contents))))
         self.on("failure", lambda error: log.error("%s", exception_of(error.contents)))
+
+    def stops(self, stop: Callable[[], bool]) -> bool:
+        self.is_stopped = self.is_stopped or self.raised is not None or bool(stop())
+        return self.is_stopped
 
     def on(self, name: str, callback: Callable[..., object]) -> None:
         def guarded(_: object, *arguments: Any) -> object:
@@ -196,8 +129,12 @@ class Run:
                 return False
         setattr(self.options, name, type(getattr(self.options, name))(guarded))
 
-    def run(self, config: Config) -> list[ReplayResult]:
-        config.long_call(lib.krc_replay, config.pointer, self.options)
+    def run(self, config: Config, wanted: _native.ReplayRange) -> list[ReplayResult]:
+        try:
+            config.long_call(lib.krc_replay_topics, config.pointer, self.options, wanted)
+        except errors.InterruptError:
+            if not self.is_stopped:  # a stop before the cluster has responded is no failure
+                raise
         if self.raised is not None:
             raise self.raised
         return sorted(self.results, key=lambda result: (result.topic, result.partition))

@@ -1,20 +1,23 @@
 """The bounds of read() and replay(), which may be times."""
 
-import logging
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Sequence
 from datetime import datetime, timedelta, timezone
+from typing import Any
 
 from . import _native
-from ._calls import Config, log, start_or_end, text, whole
+from ._calls import Config, integer, log, start_or_end, text, texts, whole
 from ._consumer import Consumer
-from ._findings import Findings
 from ._handle import exclusive
 from ._native import lib
-from ._types import STORED, Account, Event, EventType, Kind, until_time
+from ._types import EARLIEST, LATEST, STORED, until_time
 
 FUTURE_SECONDS = 10  # an earlier end is waited for in silence
-SHORT_RANGE = "window-unproven"
+NAMED_STARTS = {
+    STORED: _native.START_DEFAULT,
+    EARLIEST: _native.START_EARLIEST,
+    LATEST: _native.START_LATEST,
+}
 
 
 def bound(value: int | datetime, name: str) -> int:
@@ -41,15 +44,27 @@ def announce_future(config: Config, until: int) -> None:
         )
 
 
+def range_of(start: int, until: int) -> _native.ReplayRange:
+    """The library's form of two results of bound()."""
+    if is_time(start):
+        return _native.ReplayRange(_native.START_TIME, start - until_time(0), integer(until))
+    kind = NAMED_STARTS.get(start, _native.START_OFFSET)
+    return _native.ReplayRange(kind, integer(max(start, 0)), integer(until))
+
+
 @exclusive
-def window_starts(
-    consumer: Consumer, partitions: Sequence[tuple[str, int]], start: int, until: int
-) -> list[int]:
-    """The start of each partition, whose topic must be loaded.  It may wait, and raise events."""
-    if not is_time(start):
-        return [start] * len(partitions)
-    kind, time_ms = _native.OFFSET_FOR_TIME, start - until_time(0)
-    return ask(consumer, lib.krc_list_window_starts, partitions, kind, time_ms, until)
+def list_starts(
+    consumer: Consumer, topics: Sequence[str], start: int, until: int
+) -> dict[tuple[str, int], int]:
+    """The partitions of names and patterns, with their starts.  It may wait, and raise events."""
+    starts: dict[tuple[str, int], int] = {}
+
+    def take(_: object, found: Any) -> None:
+        starts[found.contents.topic.decode(), found.contents.partition] = found.contents.start
+
+    wanted, callback = range_of(start, until), _native.TakeRange(take)
+    consumer._long_call(lib.krc_list_ranges, texts(topics), len(topics), wanted, callback, None)
+    return starts
 
 
 @exclusive
@@ -57,29 +72,11 @@ def list_offsets(
     consumer: Consumer, partitions: Sequence[tuple[str, int]], kind: int, time_ms: int = 0
 ) -> list[int]:
     """One kind of offset of each partition, whose topic must be loaded; -1 if it is unknown."""
-    return ask(consumer, lib.krc_list_offsets, partitions, kind, time_ms)
-
-
-def ask(
-    consumer: Consumer,
-    function: Callable[..., int],
-    partitions: Sequence[tuple[str, int]],
-    kind: int,
-    time_ms: int,
-    *more: int,
-) -> list[int]:
     queries = (_native.OffsetQuery * len(partitions))(
         *(_native.OffsetQuery(text(topic), number, kind, time_ms) for topic, number in partitions)
     )
-    consumer._long_call(function, queries, len(queries), *more)
+    consumer._long_call(lib.krc_list_offsets, queries, len(queries))
     for query in queries:
         if query.error.code < 0:
             raise consumer._config.failure_of(query.error)
     return [query.offset for query in queries]
-
-
-def range_shortfalls(findings: Findings, since: int) -> Iterator[Event]:
-    """What window_starts() has found missing, for a consumer that does not read the range."""
-    for found in [one for one in findings if one.name == SHORT_RANGE][since:]:
-        yield Event(EventType.NOTE, found.topic or "", found.partition, None, None,
-                    Account(*[0] * 8), found.message, Kind.WINDOW_UNPROVEN, logging.ERROR)

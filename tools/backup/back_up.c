@@ -21,6 +21,7 @@
 #include "base/vec.h"
 #include "base/thread.h"
 #include "replay/losses.h"
+#include "replay/replay.h"
 
 enum { FIRST_MS = 2000, EVERY_MS = 60 * 1000, NAP_MS = 50 };
 
@@ -516,7 +517,8 @@ static int prepare_backup(struct backing_up *b, krc_error *error)
     return krc_recorder_new(&b->points.recorder, b->for_saving, b->points.options, error);
 }
 
-static int replay_and_save(struct backing_up *b, krc_error *error)
+static int replay_and_save(struct backing_up *b, const struct krc_replay_range *range,
+                           krc_error *error)
 {
     pthread_t saver;
     krc_replay_options relayed = *b->options;
@@ -530,22 +532,23 @@ static int replay_and_save(struct backing_up *b, krc_error *error)
     KRC_TRY(krc_schedule_begin(&b->points, error));
     b->phase = BESIDE_REPLAY;
     KRC_TRY(krc_thread_start(&saver, keep_saving, b, error));
-    int rc = krc_replay(b->for_replay, &relayed, error);
+    int rc = krc_replay_resolved(b->for_replay, &relayed, range, error);
     b->phase = JOINING_SAVER;
     pthread_join(saver, NULL);
     b->phase = AFTER_REPLAY;
     return b->has_begun ? save_last(b, rc, error) : rc;
 }
 
-int krc_back_up(const krc_config *config, const krc_replay_options *options,
-                struct krc_backup_round *round, krc_error *error)
+static int back_up_range(const krc_config *config, const krc_replay_options *options,
+                         const struct krc_replay_range *range, struct krc_backup_round *round,
+                         krc_error *error)
 {
     krc_error why = {0};
     struct backing_up b = {config, options, round, .losses = {.findings = config->findings}};
     pthread_mutex_init(&b.mutex, NULL);
     int rc = prepare_backup(&b, &why);
     if (rc >= 0)
-        rc = replay_and_save(&b, &why);
+        rc = replay_and_save(&b, range, &why);
     krc_recorder_free(b.points.recorder);
     krc_losses_end(&b.losses, config->new_losses_only);
     krc_config_free(b.for_replay);
@@ -558,4 +561,16 @@ int krc_back_up(const krc_config *config, const krc_replay_options *options,
     krc_partition_map_free(&b.frozen);
     pthread_mutex_destroy(&b.mutex);
     return krc_return(rc, &why, error);
+}
+
+int krc_back_up(const krc_config *config, const krc_replay_options *options,
+                struct krc_backup_round *round, krc_error *error)
+{
+    return back_up_range(config, options, &KRC_WHOLE_RANGE, round, error);
+}
+
+int krc_back_up_resolved(const krc_config *config, const krc_replay_options *options,
+                         const struct krc_replay_range *range, krc_error *error)
+{
+    return back_up_range(config, options, range, NULL, error);
 }

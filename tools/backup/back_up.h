@@ -42,4 +42,8 @@ struct krc_backup_round {
 int krc_back_up(const krc_config *config, const krc_replay_options *options,
                 struct krc_backup_round *round, krc_error *error) KRC_MUST_USE;
 
+/* The same without a round, for partitions that krc_scope_resolve has listed for this range. */
+int krc_back_up_resolved(const krc_config *config, const krc_replay_options *options,
+                         const struct krc_replay_range *range, krc_error *error) KRC_MUST_USE;
+
 #endif

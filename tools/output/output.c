@@ -177,8 +177,9 @@ static void pass_note(void *arg, enum krc_kind kind, const char *topic, const ch
 }
 
 int krc_output_open(struct krc_output *out, struct krc_output_kind kind, krc_config *config,
-                    const krc_replay_options *options, struct krc_field_decoder *decoder,
-                    const struct krc_cluster_here *here, krc_error *error)
+                    const krc_replay_options *options, enum krc_start_kind start_kind,
+                    struct krc_field_decoder *decoder, const struct krc_cluster_here *here,
+                    krc_error *error)
 {
     init(out, kind, config, options);
     out->decoder = decoder;
@@ -190,7 +191,7 @@ int krc_output_open(struct krc_output *out, struct krc_output_kind kind, krc_con
     KRC_TRY(krc_time_field_new(&out->time_field, config, error));
     KRC_TRY(krc_output_is_shared(&out->kind) ? open_in_bucket(out, here, error)
                                              : open_on_disk(out, here, error));
-    KRC_TRY(krc_output_check_range(out, here, error));
+    KRC_TRY(krc_output_check_range(out, start_kind, here, error));
     KRC_TRY(krc_output_accept_changes(out, error));
     return KRC_OPTIONAL(out->kind.sink->start, out, error);
 }

@@ -92,8 +92,9 @@ struct krc_output {
  * output's level.  Call krc_output_close even after a failure.
  */
 int krc_output_open(struct krc_output *out, struct krc_output_kind kind, krc_config *config,
-                    const krc_replay_options *options, struct krc_field_decoder *decoder,
-                    const struct krc_cluster_here *here, krc_error *error) KRC_MUST_USE;
+                    const krc_replay_options *options, enum krc_start_kind start_kind,
+                    struct krc_field_decoder *decoder, const struct krc_cluster_here *here,
+                    krc_error *error) KRC_MUST_USE;
 
 /*
  * Closes the output.  With `discards`, which is for failures, it removes what this run has created
@@ -109,9 +110,10 @@ int krc_output_recover(const struct krc_output *out, const struct krc_topic_part
 int krc_output_check_settings(struct krc_output *out, const struct krc_cluster_here *here,
                               krc_error *error) KRC_MUST_USE;
 
-/* output/range.c: refuses, with KRC_E_MISMATCH, a start or an end that contradicts the output. */
-int krc_output_check_range(const struct krc_output *out, const struct krc_cluster_here *here,
-                           krc_error *error) KRC_MUST_USE;
+/* output/range.c: refuses, with KRC_E_MISMATCH, a start or an end that contradicts the output.
+ * `start_kind` says how the start offsets in the options were found. */
+int krc_output_check_range(const struct krc_output *out, enum krc_start_kind start_kind,
+                           const struct krc_cluster_here *here, krc_error *error) KRC_MUST_USE;
 
 /* output/path_check.c: refuses, with KRC_E_INVALID, paths that the source's records do not have. */
 int krc_output_check_paths(const struct krc_output *out, krc_error *error) KRC_MUST_USE;

@@ -10,18 +10,20 @@
 #include "consumer/source/history.h"
 #include "output/output.h"
 #include "output/policy.h"
-#include "scan/derive.h"
+#include "output/read_ahead.h"
 #include "store_tables/snapshot.h"
 
 /* A partition whose range may contradict the output. */
 struct suspect {
     const struct krc_replay_partition *asked;
+    enum krc_start_kind start_kind;
     struct krc_stored row;
 };
 
 struct suspects {
     struct suspect *list;
     size_t count;
+    enum krc_start_kind start_kind;
 };
 
 enum { LOG_START, LOG_END, UNTIL, QUERIES_PER_SUSPECT };
@@ -35,17 +37,17 @@ static int64_t first_asked(const struct suspect *s, int64_t log_start)
 }
 
 /* Compaction moves the start of --tail back, although the command is the same. */
-static bool starts_earlier(const krc_config *config, const struct suspect *s, int64_t log_start)
+static bool starts_earlier(const struct suspect *s, int64_t log_start)
 {
     int64_t first = first_asked(s, log_start);
-    return s->row.history == 1 && !config->is_start_tail && first >= 0 &&
+    return s->row.history == 1 && s->start_kind != KRC_START_LAST_RECORDS && first >= 0 &&
            first < s->row.account.from;
 }
 
 /* Only an offset proves that: late records move the start of a time that no record had reached. */
-static bool starts_later(const krc_config *config, const struct suspect *s, int64_t log_start)
+static bool starts_later(const struct suspect *s, int64_t log_start)
 {
-    return s->row.history == 1 && config->is_start_fixed && config->replay_start_ms < 0 &&
+    return s->row.history == 1 && s->start_kind <= KRC_START_OFFSET &&
            s->asked->start > krc_greatest(s->row.offset, log_start);
 }
 
@@ -68,7 +70,7 @@ static int judge(const struct krc_output *out, const struct suspect *s,
         return KRC_OK;
     long long log_start = answers[LOG_START].offset, first = first_asked(s, log_start);
     long long until = krc_until_is_time(p->until) ? answers[UNTIL].offset : p->until;
-    if (starts_earlier(out->config, s, log_start) || starts_later(out->config, s, log_start))
+    if (starts_earlier(s, log_start) || starts_later(s, log_start))
         return krc_fail(error, KRC_E_MISMATCH,
                         "%s-%d cannot start at offset %lld: %s began at offset %lld and continues "
                         "at %lld; leave out the start (-o, --from-beginning) to continue, or "
@@ -104,15 +106,14 @@ static bool restore_journal(const struct krc_output *out, const struct krc_repla
                               &ignored) >= 0;
 }
 
-static bool is_suspect(const krc_config *config, const struct suspect *s,
-                       const struct krc_cluster_here *here)
+static bool is_suspect(const struct suspect *s, const struct krc_cluster_here *here)
 {
     const struct krc_replay_partition *p = s->asked;
     struct krc_uuid id;
     if (!krc_topic_id_here(here, p->topic, p->partition, &id) ||
         (!here->moved && krc_uuid_differs(&id, &s->row.topic_id)))
         return false;
-    return starts_earlier(config, s, 0) || starts_later(config, s, 0) ||
+    return starts_earlier(s, 0) || starts_later(s, 0) ||
            ends_earlier(s, krc_until_is_time(p->until) ? 0 : p->until, 0);
 }
 
@@ -121,13 +122,13 @@ static int find_suspects(const struct krc_output *out, const struct krc_cluster_
 {
     for (size_t i = 0; i < out->options.partition_count; i++) {
         const struct krc_replay_partition *p = &out->options.partitions[i];
-        struct suspect s = {.asked = p};
+        struct suspect s = {p, .start_kind = suspects->start_kind};
         if (!names_range(p) || (out->journals != NULL && !restore_journal(out, p, db)))
             continue;
         int found =
             krc_store_load(db, krc_store_group(out->config), p->topic, p->partition, &s.row, error);
         KRC_TRY(found);
-        if (!found || !is_suspect(out->config, &s, here))
+        if (!found || !is_suspect(&s, here))
             continue;
         KRC_TRY(KRC_GROW(suspects->list, suspects->count, error));
         suspects->list[suspects->count++] = s;
@@ -153,22 +154,6 @@ static int find_suspects_in_journals(const struct krc_output *out,
 }
 
 /* ---- The log's offsets ----------------------------------------------------------------------- */
-
-static int open_asker(krc **asker, const krc_config *replays, krc_error *error)
-{
-    static const struct krc_override overrides[] = {
-        {"offset.store.file", ""}, {"group.id", ""}, {0}};
-    krc_config *config;
-    KRC_TRY(krc_config_derive(&config, replays, overrides, error));
-    config->group_commit = config->auto_commit = false;
-    config->stats = NULL;
-    config->findings = NULL;
-    config->note = NULL;
-    config->logger = (struct krc_logger){0};
-    int rc = krc_open(asker, config, error);
-    krc_config_free(config);
-    return rc;
-}
 
 static int load_topics(krc *asker, const struct suspects *suspects, krc_error *error)
 {
@@ -199,7 +184,8 @@ static bool ask_log(const krc_config *config, const struct suspects *suspects,
     krc *asker = NULL;
     krc_error ignored;
     bool has_answers =
-        open_asker(&asker, config, &ignored) >= 0 && load_topics(asker, suspects, &ignored) >= 0 &&
+        krc_open_own_consumer(&asker, config, &ignored) >= 0 &&
+        load_topics(asker, suspects, &ignored) >= 0 &&
         krc_list_offsets(asker, queries, suspects->count * QUERIES_PER_SUSPECT, &ignored) >= 0;
     krc_close(asker);
     return has_answers;
@@ -220,11 +206,11 @@ static int judge_all(const struct krc_output *out, const struct suspects *suspec
     return rc;
 }
 
-int krc_output_check_range(const struct krc_output *out, const struct krc_cluster_here *here,
-                           krc_error *error)
+int krc_output_check_range(const struct krc_output *out, enum krc_start_kind start_kind,
+                           const struct krc_cluster_here *here, krc_error *error)
 {
     const krc_replay_options *o = &out->options;
-    struct suspects suspects = {0};
+    struct suspects suspects = {.start_kind = start_kind};
     bool has_range = false;
     for (size_t i = 0; i < o->partition_count; i++)
         has_range |= names_range(&o->partitions[i]);

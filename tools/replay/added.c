@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "base/vec.h"
 #include "output/policy.h"
+#include "scope/scope.h"
 
 #define FIRST_COUNT_PREFIX "krc-first-partitions "
 #define UPPER_BOUND_SUFFIX " at most"
@@ -29,7 +30,7 @@ static struct krc_first_count *first_count_of(const struct krc_replay_run *run, 
 
 static bool has_moving_start(const struct krc_replay_run *run, const struct krc_replay_partition *p)
 {
-    return p->start == KRC_LATEST || run->config->is_start_moving ||
+    return p->start == KRC_LATEST || krc_start_is_relative(&run->range) ||
            (p->start == KRC_STORED && krc_config_skips_existing(run->config));
 }
 

@@ -6,6 +6,7 @@
 #include "kafka/cluster/cluster.h"
 #include "replay/added.h"
 #include "replay/starts.h"
+#include "scope/scope.h"
 
 bool krc_run_looks_for_more(const struct krc_replay_run *run)
 {
@@ -91,14 +92,19 @@ static int begin_found(void *arg, struct krc_topic *topic, int32_t index, bool i
     struct krc_replay_job *job = arg;
     const krc_replay_options *options = job->run->options;
     struct krc_partition partition;
-    (void)is_new, (void)error;
+    (void)is_new;
     if (!is_mine(job, topic->name, index) ||
         krc_index_find(&job->begun, krc_partition_key(topic, index)) != NULL)
         return KRC_OK;
     krc_describe_partition(topic, index, &partition);
     pthread_mutex_lock(&job->run->mutex);
-    bool is_wanted = options->wants(options->arg, &partition);
+    int is_wanted = job->run->topics != NULL
+                        ? krc_is_in_scope(job->run->topics, job->run->config, &partition, error)
+                        : 1;
+    if (is_wanted > 0)
+        is_wanted = options->wants(options->arg, &partition);
     pthread_mutex_unlock(&job->run->mutex);
+    KRC_TRY(is_wanted);
     if (is_wanted)
         krc_job_begin(job, topic, index, KRC_EARLIEST,
                       options->follow_until != 0 ? options->follow_until : KRC_NO_END, NULL);

@@ -1,6 +1,8 @@
 /*
- * krc_replay: checks the options, opens source and target, and runs the jobs.
+ * krc_replay and krc_replay_topics: check the options, open source and target, and run the jobs.
  */
+#include "replay/replay.h"
+
 #include <stdlib.h>
 #include <sys/resource.h>
 
@@ -117,9 +119,12 @@ static int check_partitions(const struct krc_replay_run *run, krc_error *error)
     return rc;
 }
 
-static int check_options(const krc_config *config, const krc_replay_options *options,
-                         struct krc_output_kind kind, krc_error *error)
+static int check_options(const struct krc_replay_run *run, krc_error *error)
 {
+    const krc_config *config = run->config;
+    const krc_replay_options *options = run->options;
+    const struct krc_replay_range *range = &run->range;
+    const struct krc_output_kind kind = run->kind;
     const char *objection = KRC_OPTIONAL(kind.format->objection, config, options);
     bool has_jobs = options->jobs > 1, joins = options->join,
          is_shared = krc_output_is_shared(&kind);
@@ -155,6 +160,9 @@ static int check_options(const krc_config *config, const krc_replay_options *opt
          "the compression level is out of range: use 1 to 9 with gzip, or 1 to 19 with zstd"},
         {config->saves_schemas && !kind.format->whole_batches,
          "save.schemas is only for segments: other formats can be decoded as they are written"},
+        {joins && !options->recover &&
+             (range->start_kind != KRC_START_DEFAULT || range->until != KRC_NO_END),
+         "join cannot be combined with start or until: a member continues at the group's offsets"},
         {options->delimiter.len > 32, "the delimiter is too long: use at most 32 bytes"},
     };
     for (size_t i = 0; i < sizeof faults / sizeof *faults; i++)
@@ -203,8 +211,8 @@ static struct krc_cluster_here cluster_of_run(const struct krc_replay_run *run)
 static int open_output(struct krc_replay_run *run, krc_error *error)
 {
     const struct krc_cluster_here here = cluster_of_run(run);
-    int rc = krc_output_open(&run->output, run->kind, run->config, run->options, run->decoder,
-                             &here, error);
+    int rc = krc_output_open(&run->output, run->kind, run->config, run->options,
+                             run->range.start_kind, run->decoder, &here, error);
     if (run->output.upgrade_note[0] != '\0')
         krc_run_note_kind(run, KRC_KIND_STORE_UPGRADED, "", run->output.upgrade_note);
     KRC_TRY(rc);
@@ -392,7 +400,52 @@ static int run_all(struct krc_replay_run *run, krc_error *error)
     return krc_return(run->wrong_value.code, &run->wrong_value, error);
 }
 
-static int check_and_run(struct krc_replay_run *run, krc_error *error)
+/* ---- From topics to partitions -------------------------------------------------------------- */
+
+/* The options of a run that finds its partitions by itself. */
+struct resolved_options {
+    struct krc_scope scope;
+    struct krc_ranges ranges;
+    krc_replay_options options;
+};
+
+static void fail_unresolved(void *run, const krc_error *error)
+{
+    krc_run_fail(run, error->code, error);
+}
+
+static bool wants_any(void *arg, const struct krc_partition *partition)
+{
+    (void)arg, (void)partition;
+    return true;
+}
+
+static int resolve_scope(struct krc_replay_run *run, struct resolved_options *r, krc_error *error)
+{
+    krc_replay_options *options = &r->options;
+    *options = *run->options;
+    r->scope.use = KRC_SCOPE_REPLAYED;
+    r->scope.follows = options->follow;
+    r->scope.fail = fail_unresolved;
+    r->scope.arg = run;
+    KRC_TRY(krc_scope_resolve(&r->scope, run->config, &r->ranges, error));
+    options->partitions = r->ranges.list;
+    options->partition_count = r->ranges.count;
+    options->follow_until =
+        options->follow && run->range.until != KRC_NO_END ? run->range.until : 0;
+    if (!krc_topic_set_may_grow(r->scope.topics))
+        options->wants = NULL;
+    else if (options->wants == NULL)
+        options->wants = wants_any;
+    run->options = options;
+    run->topics = r->scope.topics;
+    return r->ranges.count == 0 ? krc_return(run->rc, &run->error, error) : KRC_OK;
+}
+
+/* ---- The calls ------------------------------------------------------------------------------ */
+
+static int check_and_run(struct krc_replay_run *run, struct resolved_options *resolved,
+                         krc_error *error)
 {
     if (run->config->borrower == KRC_NOT_BORROWED)
         KRC_TRY(krc_config_borrow(run->config, KRC_BORROWED_BY_REPLAY, error));
@@ -402,26 +455,33 @@ static int check_and_run(struct krc_replay_run *run, krc_error *error)
         return is_done < 0 ? is_done : KRC_OK;
     KRC_TRY(check_source(run->config, run->options, error));
     KRC_TRY(check_names(run->options, error));
-    KRC_TRY(check_options(run->config, run->options, run->kind, error));
+    KRC_TRY(check_options(run, error));
     KRC_TRY(open_decoder(run, error));
+    if (resolved->scope.topics != NULL && !run->options->join)
+        KRC_TRY(resolve_scope(run, resolved, error));
+    run->config->has_window_starts = run->range.start_kind == KRC_START_TIME;
     KRC_TRY(find_source(run, error));
     return run_all(run, error);
 }
 
-static int replay(const krc_config *config, const krc_replay_options *options, krc_error *error)
+/* If the scope has no topics, the options list the partitions. */
+static int replay(const krc_config *config, const krc_replay_options *options,
+                  const struct krc_scope *scope, krc_error *error)
 {
+    struct resolved_options resolved = {.scope = *scope};
     krc_config *copy = krc_config_copy(config);
     if (copy == NULL)
         return krc_fail_nomem(error, sizeof *copy);
     struct krc_replay_run run = {.config = copy,
                                  .options = options,
+                                 .range = scope->range,
                                  .interrupt = config->interrupt,
                                  .losses = {.findings = config->findings}};
     if (options->stop != NULL || config->interrupt.is_asked != NULL)
         copy->interrupt = (struct krc_interrupt){krc_run_ask, &run};
     krc_config_set_note(copy, krc_run_report, &run);
     pthread_mutex_init(&run.mutex, NULL); /* finding the source reports notes */
-    int rc = check_and_run(&run, error);
+    int rc = check_and_run(&run, &resolved, error);
     krc_field_decoder_report(run.decoder);
     krc_field_decoder_close(run.decoder);
     krc_schema_saver_close(run.schema_saver);
@@ -433,12 +493,42 @@ static int replay(const krc_config *config, const krc_replay_options *options, k
     krc_partition_map_free(&run.first_counts.indexes);
     krc_losses_end(&run.losses, config->new_losses_only);
     pthread_mutex_destroy(&run.mutex);
+    krc_ranges_free(&resolved.ranges);
     krc_config_free(copy);
     return rc;
 }
 
-int krc_replay(const krc_config *config, const krc_replay_options *options, krc_error *error)
+int krc_replay_scope(const krc_config *config, const krc_replay_options *options,
+                     const struct krc_scope *scope, krc_error *error)
 {
     krc_error why = {0};
-    return krc_return(replay(config, options, &why), &why, error);
+    return krc_return(replay(config, options, scope, &why), &why, error);
+}
+
+int krc_replay_resolved(const krc_config *config, const krc_replay_options *options,
+                        const struct krc_replay_range *range, krc_error *error)
+{
+    return krc_replay_scope(config, options, &(struct krc_scope){.range = *range}, error);
+}
+
+int krc_replay(const krc_config *config, const krc_replay_options *options, krc_error *error)
+{
+    return krc_replay_resolved(config, options, &KRC_WHOLE_RANGE, error);
+}
+
+int krc_replay_topics(const krc_config *config, const krc_replay_options *options,
+                      const struct krc_replay_range *range, krc_error *error)
+{
+    krc_error why = {0};
+    struct krc_topic_set topics = {0};
+    const struct krc_scope scope = {&topics, .range = range != NULL ? *range : KRC_WHOLE_RANGE};
+    int rc = options->topic_count > 0
+                 ? krc_check_range(&scope.range, &why)
+                 : krc_fail(&why, KRC_E_INVALID, "a replay needs at least one topic");
+    if (rc >= 0)
+        rc = krc_topic_set_add_whole(&topics, options->topics, options->topic_count, &why);
+    if (rc >= 0)
+        rc = replay(config, options, &scope, &why);
+    krc_topic_set_free(&topics);
+    return krc_return(rc, &why, error);
 }

@@ -17,6 +17,7 @@
 #include "output/decode/schema_saver.h"
 #include "output/letter_case.h"
 #include "replay/supervisor.h"
+#include "scope/topic_set.h"
 
 enum krc_run_state {
     KRC_RUN_GOES_ON,
@@ -32,6 +33,11 @@ struct krc_replay_run {
     /* The application's own interrupt function. */
     struct krc_interrupt interrupt;
     const krc_replay_options *options;
+    /* How the starts and ends in the options were found.  It is KRC_WHOLE_RANGE if the
+     * application has listed them. */
+    struct krc_replay_range range;
+    /* The topics from which the partitions were found, or NULL if the application has listed them. */
+    const struct krc_topic_set *topics;
     /* The partitions to replay: at first the partitions in the options, and later the postponed
      * partitions. */
     const struct krc_replay_partition *partitions;

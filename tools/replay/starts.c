@@ -10,9 +10,11 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "base/clock.h"
 #include "output/policy.h"
 #include "replay/added.h"
 #include "replay/window_start.h"
+#include "scope/scope.h"
 
 enum { START_QUERIES_MS = 5000 };
 
@@ -34,13 +36,20 @@ static void tell_of_start(const struct krc_partition_writer *w, enum krc_run_onc
 
 /* ---- The start that was given ---------------------------------------------------------------- */
 
+/* A time to come means the present end, which moves. */
+static bool is_start_fixed(const struct krc_replay_range *range)
+{
+    return !krc_start_is_relative(range) &&
+           (range->start_kind != KRC_START_TIME || range->start <= krc_now_ms());
+}
+
 static bool may_ignore_start(const struct krc_partition_writer *w)
 {
     int64_t start = w->start == KRC_EARLIEST ? 0 : w->start, from = w->committed.from;
     if (!w->tracker.stored.found || w->history.number != 1 ||
         krc_policy_of(w->run->config)->omits_start_notes)
         return false;
-    return start >= 0 && (start < from || (start > from && w->run->config->is_start_fixed));
+    return start >= 0 && (start < from || (start > from && is_start_fixed(&w->run->range)));
 }
 
 static void explain_ignored_start(const struct krc_partition_writer *w, int64_t log_start)

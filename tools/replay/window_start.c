@@ -5,6 +5,7 @@
 
 #include "consumer/source/places.h"
 #include "replay/added.h"
+#include "scope/scope.h"
 #include "window/backup_window.h"
 #include "admin/settings/deleted_start.h"
 
@@ -15,7 +16,7 @@ enum { ENDED_BEFORE_START = 0 };
 static size_t print_window(const struct krc_partition_writer *w, char *text)
 {
     return (size_t)snprintf(text, sizeof w->doubted_start, DOUBTED_START_PREFIX "%lld %lld ",
-                            (long long)w->run->config->replay_start_ms,
+                            (long long)krc_start_time(&w->run->range),
                             (long long)krc_until_time(w->until));
 }
 
@@ -31,7 +32,7 @@ int krc_writer_load_doubted_start(struct krc_partition_writer *w, krc_error *err
 {
     const struct krc_output *out = &w->run->output;
     struct krc_stored row;
-    if (w->run->config->replay_start_ms < 0)
+    if (krc_start_time(&w->run->range) < 0)
         return KRC_OK;
     int rc = krc_store_load(out->db, krc_store_group(out->config), w->place.topic,
                             w->place.partition, &row, error);
@@ -115,7 +116,7 @@ static bool is_new_to_output(const struct krc_partition_writer *w)
 int krc_find_deleted_starts(struct krc_replay_run *run, krc_error *error)
 {
     struct krc_backup_window window = {0, KRC_KIND_WINDOW_UNPROVEN, krc_run_report, .arg = run};
-    int64_t start_ms = run->config->replay_start_ms;
+    int64_t start_ms = krc_start_time(&run->range);
     int rc = KRC_OK;
     for (size_t i = 0; rc >= 0 && start_ms >= 0 && i < run->options->partition_count; i++) {
         const struct krc_replay_partition *p = &run->options->partitions[i];
@@ -132,7 +133,7 @@ int krc_find_deleted_starts(struct krc_replay_run *run, krc_error *error)
 void krc_check_window_in_files(struct krc_partition_writer *w)
 {
     struct krc_log_offsets log;
-    if (w->run->config->replay_start_ms < 0)
+    if (krc_start_time(&w->run->range) < 0)
         return;
     w->tracker.source->ops->log_offsets(w->tracker.source, &log);
     bool is_deleted =
@@ -146,7 +147,7 @@ void krc_check_window_in_files(struct krc_partition_writer *w)
 
 int krc_check_window_in_cluster(struct krc_replay_job *job, krc_error *error)
 {
-    int64_t start_ms = job->run->config->replay_start_ms;
+    int64_t start_ms = krc_start_time(&job->run->range);
     size_t count = 0;
     if (start_ms < 0)
         return KRC_OK;

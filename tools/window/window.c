@@ -20,18 +20,19 @@ static bool has_found_time(const struct krc_offset_query *q)
     return q->kind == KRC_OFFSET_FOR_TIME && q->error.code == KRC_OK;
 }
 
-/* Without a callback, only the findings can report a wait while it lasts. */
-static void tell_of_window(void *arg, const struct krc_event *note)
+void krc_tell_of_range(void *arg, const struct krc_event *note)
 {
     krc *handle = arg;
-    if (krc_event_kind(note) == KRC_KIND_WINDOW_UNPROVEN)
+    const krc_config *config = handle->config;
+    bool is_queued = config->note == NULL && config->findings == NULL;
+    if (krc_event_kind(note) == KRC_KIND_WINDOW_UNPROVEN || (krc_fails_end(note) && !is_queued))
         krc_shortfall_add(&handle->end.shortfall, note);
-    if (handle->config->note == NULL && handle->config->findings != NULL)
-        krc_findings_add_event(handle->config->findings, note);
-    else if (handle->config->note != NULL)
-        handle->config->note(handle->config->note_arg, note);
-    else
+    if (is_queued)
         krc_push_event(handle, note);
+    else if (config->note != NULL)
+        config->note(config->note_arg, note);
+    else /* unlike the events, the findings can report a wait while it lasts */
+        krc_findings_add_event(config->findings, note);
 }
 
 /* ---- Open transactions ----------------------------------------------------------------------- */
@@ -40,7 +41,7 @@ static void tell_of_window(void *arg, const struct krc_event *note)
 static void tell_of_wait(void *handle, const struct krc_event *note)
 {
     if (krc_event_kind(note) != KRC_KIND_WINDOW_UNPROVEN)
-        tell_of_window(handle, note);
+        krc_tell_of_range(handle, note);
 }
 
 static void ignore_range_failure(void *arg, void *owner, const krc_error *failure)
@@ -169,7 +170,8 @@ static int check_cluster_starts(krc *handle, const struct krc_offset_query *quer
             starts[found++] = (struct krc_window_start){topic, q->partition, q->timestamp_ms,
                                                         .offset = q->offset};
     }
-    int rc = krc_check_deleted_starts(handle->client, starts, found, tell_of_window, handle, error);
+    int rc =
+        krc_check_deleted_starts(handle->client, starts, found, krc_tell_of_range, handle, error);
     free(starts);
     return rc < 0 ? rc : KRC_OK;
 }
@@ -188,10 +190,10 @@ static int find_start_in_archive(krc *handle, const struct krc_log_place *place,
     return rc;
 }
 
-/* A replay reports deleted records by itself, unless it continues its output.  Without the topic's
- * settings, they get only a note, and only in the first partition. */
+/* Without the topic's settings, deleted records get only a note, and only in the first partition. */
 static int check_starts_in_files(krc *handle, struct krc_offset_query *queries, size_t count,
-                                 struct krc_backup_window *window, krc_error *error)
+                                 struct krc_backup_window *window, bool is_replayed,
+                                 krc_error *error)
 {
     size_t unknown = 0;
     for (struct krc_offset_query *q = queries; q < queries + count; q++) {
@@ -205,29 +207,32 @@ static int check_starts_in_files(krc *handle, struct krc_offset_query *queries, 
         KRC_TRY(krc_check_backup_end(window, place, q->timestamp_ms, error));
         int verdict = krc_judge_backup_start(window, place, q->timestamp_ms, q->offset, error);
         KRC_TRY(verdict);
-        bool is_short = verdict == KRC_OVERDUE_YES && handle->config->replay_start_ms < 0;
+        bool is_short = verdict == KRC_OVERDUE_YES && !is_replayed;
         const struct krc_event note =
             krc_deleted_start_note(is_short ? KRC_KIND_WINDOW_UNPROVEN : KRC_KIND_REMARK, q->topic,
                                    q->partition, q->offset, KRC_BACKUP_START_ADVICE);
         if (is_short || (verdict == KRC_OVERDUE_UNKNOWN && unknown++ == 0))
-            tell_of_window(handle, &note);
+            krc_tell_of_range(handle, &note);
     }
     return KRC_OK;
 }
 
-static int list_window_starts(krc *handle, struct krc_offset_query *queries, size_t count,
-                              int64_t until, enum krc_kind doubt, krc_error *error)
+int krc_find_window_starts(krc *handle, struct krc_offset_query *queries, size_t count,
+                           struct krc_window_end end, krc_error *error)
 {
+    KRC_HOLD(handle);
     const krc_config *config = handle->config;
-    bool waits = handle->client != NULL && krc_until_is_time(until) && config->window_wait_ms > 0 &&
+    bool ends_at_time = krc_until_is_time(end.until);
+    bool waits = handle->client != NULL && ends_at_time && config->window_wait_ms > 0 &&
                  !config->read_uncommitted;
     KRC_TRY((waits ? list_settled_starts : krc_list_offsets)(handle, queries, count, error));
     if (handle->client != NULL)
-        return config->replay_start_ms < 0 ? check_cluster_starts(handle, queries, count, error)
-                                           : KRC_OK;
+        return end.is_replayed ? KRC_OK : check_cluster_starts(handle, queries, count, error);
     handle->config->has_window_starts = true;
-    struct krc_backup_window window = {until, doubt, tell_of_window, .arg = handle};
-    int rc = check_starts_in_files(handle, queries, count, &window, error);
+    enum krc_kind doubt =
+        ends_at_time && !end.is_relative ? KRC_KIND_WINDOW_UNPROVEN : KRC_KIND_REMARK;
+    struct krc_backup_window window = {end.until, doubt, krc_tell_of_range, .arg = handle};
+    int rc = check_starts_in_files(handle, queries, count, &window, end.is_replayed, error);
     krc_backup_window_free(&window);
     return rc;
 }
@@ -235,15 +240,7 @@ static int list_window_starts(krc *handle, struct krc_offset_query *queries, siz
 int krc_list_window_starts(krc *handle, struct krc_offset_query *queries, size_t count,
                            int64_t until, krc_error *error)
 {
-    KRC_HOLD(handle);
     krc_error why = {0};
-    enum krc_kind doubt = krc_until_is_time(until) ? KRC_KIND_WINDOW_UNPROVEN : KRC_KIND_REMARK;
-    return krc_return(list_window_starts(handle, queries, count, until, doubt, &why), &why, error);
-}
-
-int krc_list_relative_window_starts(krc *handle, struct krc_offset_query *queries, size_t count,
-                                    int64_t until, krc_error *error)
-{
-    KRC_HOLD(handle);
-    return list_window_starts(handle, queries, count, until, KRC_KIND_REMARK, error);
+    const struct krc_window_end end = {.until = until};
+    return krc_return(krc_find_window_starts(handle, queries, count, end, &why), &why, error);
 }

@@ -36,8 +36,15 @@ static void close_consumer(void)
     handle = NULL;
 }
 
+static void take_start(void *start, const struct krc_replay_partition *partition)
+{
+    if (partition->partition == 0)
+        *(int64_t *)start = partition->start;
+}
+
 static void call_readers(void)
 {
+    const struct krc_replay_range last_two = {KRC_START_BEFORE_END, 2, .until = KRC_NO_END};
     struct krc_offset_query queries[] = {{.topic = "t"}, {.topic = "missing"}};
     struct krc_log_offsets log;
     int64_t offset;
@@ -46,7 +53,9 @@ static void call_readers(void)
     SUCCEEDS(krc_list_offsets, handle, queries, 2);
     SUCCEEDS(krc_list_window_starts, handle, queries, 2, KRC_NO_END);
     ck_assert_int_eq(queries[1].error.code, KRC_E_NOT_FOUND);
+    SUCCEEDS(krc_list_ranges, handle, (const char *[]){"t"}, 1, &last_two, take_start, &offset);
     SUCCEEDS(krc_log_offsets, handle, "t", 0, &log);
+    ck_assert_int_eq(offset, log.last_stable_offset - 2);
     SUCCEEDS(krc_offset_for_time, handle, "t", 0, 0, &offset);
     SUCCEEDS(krc_assign, handle, "t", 0, KRC_STORED, KRC_PRESENT_END);
     take_batch(0, 0, 4);
@@ -74,9 +83,13 @@ static void call_replay(const char *name)
 {
     const struct krc_replay_partition part = {"t", 0, KRC_EARLIEST, KRC_NO_END};
     char *to = strdup(tempdir_path("%s", name));
-    const krc_replay_options options = {.to = to, .partitions = &part, .partition_count = 1};
+    const krc_replay_options options = {.to = to,
+                                        .partitions = &part,
+                                        .partition_count = 1,
+                                        .topics = &part.topic,
+                                        .topic_count = 1};
     SUCCEEDS(krc_replay, config, &options);
-    SUCCEEDS(krc_replay, config, &options);
+    SUCCEEDS(krc_replay_topics, config, &options, NULL);
     krc_archive_file_list *files;
     krc_verification *verification;
     SUCCEEDS(krc_list_files, config, to, NULL, &files);

@@ -549,7 +549,7 @@ def test_an_absent_partition_is_an_event_in_python(scene):
     assert [
         (one.topic, one.partition, one.to_offset)
         for one in events
-        if one.type is krc.EventType.LOST
+        if one.type is krc.EventType.INCOMPLETE
     ] == [("t", 1, 9)]
 
 

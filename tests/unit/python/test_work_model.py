@@ -353,7 +353,7 @@ ONLY_LOOK = """krc_load_topics krc_load_eligible_leaders krc_source_partition kr
     krc_cluster_name krc_list_offsets krc_log_offsets krc_offset_for_time krc_group_metadata
     krc_list_assignment krc_describe_brokers krc_descriptor
     krc_list_traffic krc_describe_fetched krc_next_staged_commit krc_list_window_starts
-    krc_is_ending
+    krc_is_ending krc_list_ranges
     partitions log_offsets offset_for_time group_metadata"""
 EXCUSED = dict.fromkeys(ONLY_LOOK.split(), "it changes neither a position nor any work") | {
     "krc_open": "tests/support/member.h calls it for the model",

@@ -58,9 +58,8 @@ static const char *word_for_beginning(const struct krc_manifest_history *h)
 /* window/backup_window.c knows whether a later history adds anything to a range of time. */
 static bool is_judged_as_window(const struct archive_source *s)
 {
-    const krc_config *config = s->base.config;
     return s->copies.newest->history->manifest->settings.has_segments &&
-           (config->has_window_starts || config->replay_start_ms >= 0);
+           s->base.config->has_window_starts;
 }
 
 static bool remark_later_history(const struct archive_source *s, struct krc_event *event)

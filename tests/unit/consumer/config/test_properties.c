@@ -75,7 +75,6 @@ START_TEST(all_properties)
         {"client.rack", ""},
         {"replay.new.losses.only", "false"},
         {"replay.new.schema", "false"},
-        {"replay.start.ms", "-1"},
         {"columns.portable", "false"},
         {"columns.read.ahead", "true"},
         {"commit.interval.bytes", "4194304"},

@@ -1,8 +1,6 @@
-/*
- * --tail N: where the last N records of each partition begin.
- */
-#ifndef KRC_CMD_TAIL_H
-#define KRC_CMD_TAIL_H
+/* Finds where the last N records of each partition begin. */
+#ifndef KRC_SCOPE_TAIL_H
+#define KRC_SCOPE_TAIL_H
 
 #include <krc.h>
 
@@ -11,7 +9,7 @@
  * N-th last record that would be delivered: control batches and aborted records do not count.
  * Reads the ends of the logs for this; `handle` has no assignments, before and after.
  */
-int cmd_find_tails(krc *handle, struct krc_replay_partition *list, size_t count, int64_t records,
+int krc_find_tails(krc *handle, struct krc_replay_partition *list, size_t count, int64_t records,
                    krc_error *error) KRC_MUST_USE;
 
 #endif
