@@ -24,7 +24,7 @@
 #include "cmd/replay_accounts.h"
 #include "cmd/replay_hints.h"
 
-enum { MINUTE_MS = 60 * 1000, HOUR_MS = 60 * MINUTE_MS };
+enum { HOUR_MS = 60 * 60 * 1000 };
 
 struct arguments {
     struct cmd_source source;
@@ -193,38 +193,33 @@ static int replay_all(void *arg)
 
 /* ---- The command line ---------------------------------------------------------------------- */
 
-/* "1048576", "1MiB", "15m", "6h" */
+/* "1048576", "1MiB", "15min", "6h" */
 static bool parse_rotation(const char *text, struct arguments *arguments)
 {
     static const struct {
         const char *unit;
         int64_t factor;
-        bool is_time;
     } units[] = {
-        {"", 1, false},
-        {"KiB", INT64_C(1) << 10, false},
-        {"MiB", INT64_C(1) << 20, false},
-        {"GiB", INT64_C(1) << 30, false},
-        {"TiB", INT64_C(1) << 40, false},
-        {"KB", 1000, false},
-        {"MB", 1000000, false},
-        {"GB", 1000000000, false},
-        {"TB", 1000000000000, false},
-        {"m", MINUTE_MS, true},
-        {"h", HOUR_MS, true},
-        {"d", 24 * HOUR_MS, true},
+        {"", 1},
+        {"KiB", INT64_C(1) << 10},
+        {"MiB", INT64_C(1) << 20},
+        {"GiB", INT64_C(1) << 30},
+        {"TiB", INT64_C(1) << 40},
+        {"KB", 1000},
+        {"MB", 1000000},
+        {"GB", 1000000000},
+        {"TB", 1000000000000},
     };
     char *unit;
+    if (cmd_parse_duration(text, &arguments->period_ms))
+        return arguments->period_ms > 0 && arguments->period_ms / HOUR_MS <= INT32_MAX;
     errno = 0;
     int64_t number = strtoll(text, &unit, 10);
     size_t i = 0, count = sizeof units / sizeof *units;
     while (i < count && strcmp(unit, units[i].unit) != 0)
         i++;
-    if (*text < '0' || *text > '9' || number == 0 || errno != 0 || i == count ||
-        __builtin_mul_overflow(number, units[i].factor, &number))
-        return false;
-    *(units[i].is_time ? &arguments->period_ms : &arguments->options.rotate_bytes) = number;
-    return arguments->period_ms / HOUR_MS <= INT32_MAX;
+    return *text >= '0' && *text <= '9' && number > 0 && errno == 0 && i < count &&
+           !__builtin_mul_overflow(number, units[i].factor, &arguments->options.rotate_bytes);
 }
 
 static int set_rotation(void *target, const struct cmd_flag *flag, const char *typed, char *value)
@@ -235,7 +230,7 @@ static int set_rotation(void *target, const struct cmd_flag *flag, const char *t
     if (!parse_rotation(value, arguments))
         return cmd_usage(
             "%s \"%s\": use a size (bytes, or KiB, MiB, GiB, TiB, KB, MB, GB, TB) or a time "
-            "(m, h, d), such as 1GiB, 15m or 1d",
+            "(s, min, h, d, w), such as 1GiB, 15min or 1d",
             typed, value);
     if ((ms > 0 && ms != arguments->period_ms) ||
         (bytes > 0 && bytes != arguments->options.rotate_bytes))
@@ -318,7 +313,7 @@ static const struct cmd_flag flags[] = {
      .repeat = CMD_REPEAT_REFUSED},
     {0, "rotate", "1GiB|1h",
      "begin a new file when one has N bytes (also KiB, MiB, GiB, TiB, KB, MB, GB, TB), or when "
-     "a batch's time enters a later period of N minutes, hours or days (m, h, d; UTC)",
+     "a batch's time enters a later period of this length, such as 15min, 1h or 1d (UTC)",
      .set = set_rotation},
     {0, "jobs", "N",
      "use N threads (default 1); if there are more threads than partitions, the extra threads help "

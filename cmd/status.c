@@ -188,7 +188,7 @@ static int start_status(const struct cmd_command *self, int argc, char **argv)
 static const struct cmd_flag status_flags[] = {
     {0, "max-age", "DURATION",
      "exit with 3 if no run has confirmed the newest point within this time: 90min, 26h",
-     .set = cmd_set_period, .at = offsetof(struct status, max_age_ms),
+     .set = cmd_set_duration, .at = offsetof(struct status, max_age_ms),
      .repeat = CMD_REPEAT_REFUSED},
     {'d', "log-dir", "DIR", "name the archive with a flag instead of an argument",
      .set = cmd_set_text, .at = offsetof(struct status, archive), .repeat = CMD_REPEAT_REFUSED},

@@ -73,10 +73,22 @@ int cmd_set_number(void *target, const struct cmd_flag *flag, const char *typed,
                      most);
 }
 
+int cmd_set_duration(void *target, const struct cmd_flag *flag, const char *typed, char *value)
+{
+    int64_t *ms = place_of(target, flag);
+    if (cmd_parse_duration(value, ms) && *ms > 0)
+        return CMD_DONE;
+    return cmd_usage("%s \"%s\": use a time above 0: " CMD_DURATIONS, typed, value);
+}
+
 int cmd_set_period(void *target, const struct cmd_flag *flag, const char *typed, char *value)
 {
-    const char *fault = cmd_parse_period(value, place_of(target, flag));
-    return fault == NULL ? CMD_DONE : cmd_usage("%s \"%s\": %s", typed, value, fault);
+    const char *unit = value + strspn(value, "0123456789");
+    if (unit > value && (*unit == 'm' || *unit == 'M') && strcmp(unit, "min") != 0)
+        return cmd_usage("%s \"%s\": minutes or months? Use min for minutes, and d or w for longer "
+                         "times",
+                         typed, value);
+    return cmd_set_duration(target, flag, typed, value);
 }
 
 /* "a|b|c" as "a, b or c". */

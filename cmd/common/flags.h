@@ -79,7 +79,9 @@ cmd_flag_fn cmd_set_true;
 cmd_flag_fn cmd_set_text;
 /* Parses an int64_t between the flag's `least` and `most`.  A `most` of 0 means INT64_MAX. */
 cmd_flag_fn cmd_set_number;
-/* Parses a period such as "30d" into an int64_t of milliseconds. */
+/* Parses a positive duration such as "30d" into an int64_t of milliseconds. */
+cmd_flag_fn cmd_set_duration;
+/* The same for a period that may be months long, so it refuses the unit m. */
 cmd_flag_fn cmd_set_period;
 /* Sets an enum to the flag's `least` plus the index of the value in the flag's "a|b" list. */
 cmd_flag_fn cmd_set_choice;

@@ -1,5 +1,5 @@
 /*
- * Parses the times and periods that users type, and prints times.
+ * Parses the times and durations that users type, and prints times.
  */
 #include "cmd/common/times.h"
 
@@ -8,25 +8,29 @@
 #include <time.h>
 
 #include "base/calendar.h"
+#include "base/duration.h"
 #include "base/iso_time.h"
 
 #define DAY_MS 86400000
-#define MAX_NUMBER 1000000000 /* keeps every sum here within 63 bits */
 
-/* "10m" */
-static bool parse_span(const char *text, int64_t *ms)
+bool cmd_parse_duration(const char *text, int64_t *ms)
 {
-    static const char units[] = "smhd";
-    static const int64_t sizes[] = {1000, 60000, 3600000, DAY_MS};
+    enum { NUMBER_MAX = 1000000000 }; /* keeps the product, and a sum with it, within 63 bits */
+    static const struct {
+        const char *name;
+        int64_t ms;
+    } units[] = {{"s", 1000},    {"m", 60000},  {"min", 60000},
+                 {"h", 3600000}, {"d", DAY_MS}, {"w", 7 * DAY_MS}};
     int64_t number = 0;
-    const char *p = text;
-    for (; *p >= '0' && *p <= '9' && number < MAX_NUMBER; p++)
-        number = 10 * number + (*p - '0');
-    const char *unit = *p != '\0' ? strchr(units, *p) : NULL;
-    if (p == text || unit == NULL || p[1] != '\0')
-        return false;
-    *ms = number * sizes[unit - units];
-    return true;
+    const char *unit = text;
+    for (; *unit >= '0' && *unit <= '9' && number < NUMBER_MAX; unit++)
+        number = 10 * number + (*unit - '0');
+    for (size_t i = 0; unit > text && i < sizeof units / sizeof *units; i++)
+        if (strcmp(unit, units[i].name) == 0) {
+            *ms = number * units[i].ms;
+            return true;
+        }
+    return krc_parse_duration(text, ms);
 }
 
 bool cmd_parse_moment(const char *text, int64_t *ms)
@@ -35,30 +39,10 @@ bool cmd_parse_moment(const char *text, int64_t *ms)
     bool is_relative = text[0] == '-' || text[0] == '+';
     if (!is_relative && strcmp(text, "now") != 0)
         return krc_parse_iso_time(text, ms);
-    if (is_relative && !parse_span(text + 1, &span))
+    if (is_relative && !cmd_parse_duration(text + 1, &span))
         return false;
     *ms = cmd_now_ms() + (text[0] == '-' ? -span : span);
     return true;
-}
-
-const char *cmd_parse_period(const char *text, int64_t *ms)
-{
-    static const struct {
-        const char *name;
-        int64_t ms;
-    } units[] = {{"s", 1000}, {"min", 60000}, {"h", 3600000}, {"d", DAY_MS}, {"w", 7 * DAY_MS}};
-    int64_t number = 0;
-    const char *p = text;
-    for (; *p >= '0' && *p <= '9' && number < MAX_NUMBER / 10; p++)
-        number = 10 * number + (*p - '0');
-    for (size_t i = 0; number > 0 && i < sizeof units / sizeof *units; i++)
-        if (strcmp(p, units[i].name) == 0) {
-            *ms = number * units[i].ms;
-            return NULL;
-        }
-    return number > 0 && (*p == 'm' || *p == 'M')
-               ? "minutes or months? Use min for minutes, and d or w for longer times"
-               : "use a whole number above 0 with s, min, h, d or w, such as 30d";
 }
 
 static void put_two_digits(char *out, unsigned number)

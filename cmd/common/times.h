@@ -12,8 +12,12 @@
  * is UTC. */
 bool cmd_parse_moment(const char *text, int64_t *ms);
 
-/* Parses a positive number with s, min, h, d or w.  Returns NULL, or what is wrong. */
-const char *cmd_parse_period(const char *text, int64_t *ms);
+/* Parses the duration of any flag: a whole number with a unit, or ISO 8601's PnDTnHnMnS. */
+bool cmd_parse_duration(const char *text, int64_t *ms);
+
+/* Describes that grammar in messages. */
+#define CMD_DURATIONS \
+    "a whole number with s, min, h, d or w, such as 15min or 30d, or a duration such as PT2H30M"
 
 /* Formats a time as YYYY-MM-DDThh:mm:ss.mmmZ. */
 void cmd_format_datetime(int64_t ms, char text[40]);

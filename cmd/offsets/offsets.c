@@ -7,7 +7,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/duration.h"
 #include "cmd/common/help.h"
 #include "cmd/common/mistyped.h"
 #include "cmd/common/parse.h"
@@ -44,8 +43,8 @@ static int parse_target(const struct offsets_options *options, const char *typed
     case TO_DATETIME:
         return parse_datetime(typed, value, number);
     case BY_DURATION:
-        if (!krc_parse_duration(value, number))
-            return cmd_usage("%s \"%s\": must be a duration such as P1D or PT2H30M", typed, value);
+        if (!cmd_parse_duration(value, number))
+            return cmd_usage("%s \"%s\": use " CMD_DURATIONS, typed, value);
         return CMD_DONE;
     default:
         return CMD_DONE;
@@ -366,8 +365,8 @@ static const struct cmd_flag targets[] = {
      .least = TO_CURRENT},
     {0, "to-datetime", "TIME", "move to YYYY-MM-DD[Thh:mm:ss[.sss]][Z|+hh:mm], MS, now or -10m" LOG,
      .set = set_target, .least = TO_DATETIME},
-    {0, "by-duration", "PnDTnHnMnS", "move back by a duration from now" LOG, .set = set_target,
-     .least = BY_DURATION},
+    {0, "by-duration", "DURATION", "move back from now by 90min, 2d or PT2H30M" LOG,
+     .set = set_target, .least = BY_DURATION},
     {0, "from-file", "FILE", "move to the offsets of a CSV or JSON file", .set = set_target,
      .least = FROM_FILE},
     {0},

@@ -57,7 +57,7 @@ for time in 2026-02-29T00:00:00 2026-01-01T 2026-01-01T24:00 2026-01-01T00:00+25
         reset --store "$db" --to-datetime $time
 done
 for duration in P PT 1H PT1D P1H P1M P1DT -PT1H; do
-    expect 2 '' "krc: --by-duration \"$duration\": must be a duration such as P1D or PT2H30M$more" \
+    expect 2 '' "krc: --by-duration \"$duration\": use a whole number with s, min, h, d or w, such as 15min or 30d, or a duration such as PT2H30M$more" \
         reset --store "$db" --by-duration $duration
 done
 expect 2 '' "krc: -p \"3-1\": use 0 or 0,3 or 0-7$more" list --store "$db" -p 3-1

@@ -415,7 +415,7 @@ for value in gzip:10 zstd:20; do
 done
 for value in 0 -1 -1h 0d 0m 15M 1MiBx x 9999999TiB 99999999999h 99999999999999999999 '' GiB 1gib; do
     usage "--rotate \"$value\": use a size (bytes, or KiB, MiB, GiB, TiB, KB, MB, GB, TB) or a time \
-(m, h, d), such as 1GiB, 15m or 1d" --rotate "$value"
+(s, min, h, d, w), such as 1GiB, 15min or 1d" --rotate "$value"
 done
 for value in 0 -1 x 2000; do
     usage "--jobs \"$value\": must be from 1 to 1024" --jobs "$value"

@@ -1,5 +1,5 @@
 /*
- * Printed times, compared with those of the C library.
+ * Printed times, compared with those of the C library, and the grammar of durations.
  */
 #include <stdio.h>
 #include <time.h>
@@ -42,8 +42,28 @@ START_TEST(other_years_stay_numbers)
 }
 END_TEST
 
+START_TEST(all_flags_share_one_grammar_of_durations)
+{
+    static const struct {
+        const char *text;
+        int64_t ms; /* -1: refused */
+    } cases[] = {{"0s", 0},         {"90s", 90000},    {"15m", 900000},
+                 {"15min", 900000}, {"PT15M", 900000}, {"2h", 7200000},
+                 {"1d", 86400000},  {"1w", 604800000}, {"P1W", 604800000},
+                 {"", -1},          {"15", -1},        {"h", -1},
+                 {"15M", -1},       {"-1h", -1},       {"1.5h", -1},
+                 {"P1M", -1},       {"15mins", -1},    {"99999999999w", -1}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        int64_t ms = -1;
+        ck_assert_int_eq(cmd_parse_duration(cases[i].text, &ms), cases[i].ms >= 0);
+        ck_assert_int_eq(ms, cases[i].ms);
+    }
+}
+END_TEST
+
 int main(void)
 {
-    const TTest *const tests[] = {years_of_four_digits, other_years_stay_numbers};
+    const TTest *const tests[] = {years_of_four_digits, other_years_stay_numbers,
+                                  all_flags_share_one_grammar_of_durations};
     return run_tests("cmd: times", tests, sizeof tests / sizeof *tests, NULL, NULL);
 }
