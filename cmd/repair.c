@@ -49,7 +49,7 @@ static const char *last_words(const struct repair *a)
 static void report_unmatched_patterns(struct repair *a)
 {
     for (size_t i = 0; i < a->source.selection.count; i++)
-        a->matches.found[i] |= cmd_selected_topic(&a->source.selection, i)[0] != '^';
+        a->matches.found[i] |= krc_topic_set_name(&a->source.selection, i)[0] != '^';
     cmd_report_unmatched(&a->matches, KRC_FOUND_PARTITION_MISSING);
 }
 
