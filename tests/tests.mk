@@ -419,7 +419,7 @@ check-cmake: ## build the last commit in another project, with CMake's FetchCont
 SLOW := check-newest model-full mutants coverage check-prometheus check-minimal check-reproducible check-arch \
         check-fresh check-static check-cmake check-engines check-editions check-debezium check-pydantic \
         check-s3 check-old-sqlite check-brokers check-sanitized check-versions check-mirror check-translate check-pip \
-        check-site check-upgrade-lakehouse soak
+        check-conformance-all check-site check-upgrade-lakehouse soak
 
 .PHONY: check-slow
 check-slow: ## the rest; run it before a release, as root
