@@ -66,7 +66,10 @@ def read():
             consumer.join(TOPICS)
         else:
             end = krc.NO_END if FOLLOWS else krc.PRESENT_END
-            consumer.subscribe(TOPICS, **{"until": end} | bounds())
+            if "until-ms" in OPTIONS:
+                end = krc.until_time(int(OPTIONS["until-ms"]))
+            start = bounds().get("start")
+            consumer.subscribe(TOPICS, start=start, until=int(OPTIONS.get("until", end)))
         while not consumer.ended:
             try:
                 for batch in consumer:
@@ -85,7 +88,7 @@ def table():
 
     try:
         values = pyarrow.table(krc.read(PROPERTIES, *TOPICS, **bounds()))["value"]
-    except pyarrow.ArrowException as error:  # Arrow's stream passes on only the text
+    except (pyarrow.ArrowException, OSError) as error:  # Arrow passes on only the text
         raise krc.Error(str(error)) from error
     print(*(value.decode() for value in values.to_pylist()), sep="\n")
 

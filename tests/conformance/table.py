@@ -27,6 +27,8 @@ GROUP_FORGETS = Skip("read", "a group does not record how many partitions its to
 ONLY_ARCHIVES = Only("replay", "readers and backups continue in a recreated topic")
 
 STUCK = ("transaction.stuck.ms=1000", "window.wait.ms=1000")
+CONSUMERS_WAIT = "a consumer waits for its topics, and then reports an incomplete end"
+MEMBERS_CHECK = "a member checks its named topics before it joins, and changes nothing"
 BACKUP_FAILS = "a backup that has not saved a partition has failed"
 
 
@@ -315,22 +317,26 @@ ROWS = [
         Run(OK, "a0:0-9 b0:0-4", topics="^a|b")),
 
     Row("pattern-matches-nothing", "A run fails if its only pattern matches nothing.",
-        Run(FAILED, "", topics="^a|b", timeout=8)),
+        Run(FAILED, "", topics="^a|b", timeout=8)
+        .but("read -command, sql", CONSUMERS_WAIT, status=INCOMPLETE)),
 
     Row("topic-missing", "A run fails if its only topic does not exist.",
-        Run(FAILED, "", timeout=8),
+        Run(FAILED, "", timeout=8).but("read -command, sql", CONSUMERS_WAIT, status=INCOMPLETE),
         Create(), Write("a0:0-9"),
         Run(OK, "a0:0-9")),
 
     Row("topic-missing-beside-another", "It reads the other topics first.",
         NO_LIST, Create("a"), Write("a0:0-9"),
-        Run(INCOMPLETE, "a0:0-9", topics="a b", timeout=8, says=r"\bb\b"),
+        Run(INCOMPLETE, "a0:0-9", topics="a b", timeout=8, says=r"\bb\b")
+        .but("backup", BACKUP_FAILS, status=FAILED)
+        .but("member replay, member backup", MEMBERS_CHECK, status=FAILED, records=""),
         Create("b"), Write("b0:0-4"),
         Run(OK, "a0:0-9 b0:0-4", topics="a b")),
 
     Row("topic-denied-beside-another", "A denied topic counts like a missing one.",
         NO_LIST, Create("a"), Create("b"), Write("a0:0-9 b0:0-4"), Deny("b"),
-        Run(INCOMPLETE, "a0:0-9", topics="a b", timeout=8, says="Read")),
+        Run(INCOMPLETE, "a0:0-9", topics="a b", timeout=8, says="Read")
+        .but("member replay", MEMBERS_CHECK, status=FAILED, records="")),
 
     Row("pattern-topic-denied", "A run is incomplete if a topic of its output is now denied.",
         Skip("read", "Kafka hides a group's offsets in a denied topic"),
