@@ -261,6 +261,7 @@ void krc_job_begin(struct krc_replay_job *job, struct krc_topic *topic, int32_t 
     struct krc_partition_writer *writer = krc_job_add(job, &place, start, until_of(run, until));
     if (writer == NULL)
         return;
+    writer->topic = topic;
     writer->wrote_ms = krc_loop_now_ms();
     job->waited_ms = 0;
     if (joined != NULL)

@@ -54,6 +54,7 @@ struct krc_partition_writer {
     int64_t group_offset;
     char doubted_start[80]; /* the metadata that keeps a doubt (replay/window_start.h), or "" */
     struct krc_topic_partition place;
+    struct krc_topic *topic; /* in the client's metadata; NULL for a log directory */
     struct krc_tracker tracker;
     struct krc_commit_position before; /* the position at which the last item began */
     int64_t records_left; /* the reader ends after this many records; KRC_NO_END: no limit */
@@ -103,6 +104,8 @@ struct krc_partition_writer {
     bool is_done;
     /* For a cluster: the writer has reached the end of the log. */
     bool is_caught_up;
+    /* The run has reported that it cannot read the rest of the partition. */
+    bool is_given_up;
     /* For a cluster: when the writer began, or when its output last grew. */
     int64_t wrote_ms;
     /* For a cluster: when the first and the last item since the last commit arrived, or 0 if no
@@ -149,6 +152,16 @@ void krc_writer_commit_last(struct krc_partition_writer *writer);
  */
 int krc_writer_finish(struct krc_partition_writer *writer, int rc, struct krc_replay_result *result,
                       krc_error *error) KRC_MUST_USE;
+
+/* For a cluster: whether the topic is no longer the one that the writer has read. */
+bool krc_writer_topic_is_recreated(const struct krc_partition_writer *writer);
+
+/* Whether the newest metadata shows the topic as deleted or recreated. */
+bool krc_writer_has_lost_topic(const struct krc_partition_writer *writer);
+
+/* Whether the next run may be unable to read the uncommitted records again.  However the run ends,
+ * it then commits them. */
+bool krc_writer_may_hold_only_copy(const struct krc_partition_writer *writer);
 
 /* Whether the other partitions go on after this failure. */
 bool krc_writer_fails_alone(const struct krc_partition_writer *writer, int rc);
@@ -228,7 +241,7 @@ int krc_writer_take_over(struct krc_partition_writer *writer, struct krc_start *
 
 /* ---- A member's commit: replay/group/commit_decision.c --------------------------------------------- */
 
-/* Checks that a commit may succeed.  Fails with KRC_E_FENCED, or because the topic is gone. */
+/* Checks that a commit may succeed.  Fails with KRC_E_FENCED. */
 int krc_writer_may_commit(const struct krc_partition_writer *writer, krc_error *error) KRC_MUST_USE;
 
 /*
@@ -239,7 +252,8 @@ int krc_writer_note_pending(const struct krc_partition_writer *writer, int64_t o
                             struct krc_pending *pending, krc_error *error) KRC_MUST_USE;
 
 /*
- * Commits to the group what the store keeps as pending.  KRC_OK: the group has accepted the commit.
+ * Commits to the group what the store keeps as pending.  KRC_OK: the group has accepted the commit,
+ * or it counts without the group, because the topic was deleted or recreated.
  * After KRC_E_FENCED or another error, either the group has not, and the output is truncated; or
  * the result is unknown, the commit stays pending, and the error says so.
  */

@@ -11,6 +11,7 @@
 #include "replay/move.h"
 #include "replay/policy.h"
 #include "replay/window_start.h"
+#include "replay/writer_fetch.h"
 #include "output/encoders/json.h"
 
 /* ---- Callbacks ----------------------------------------------------------------------------- */
@@ -133,6 +134,10 @@ static int after_commit(struct krc_partition_writer *writer, const struct krc_co
     if (reason != KRC_COMMIT_ASKED)
         writer->taken.first_ms = 0;
     krc_run_report_encoding(writer->run, &writer->sink);
+    if (reason != KRC_COMMIT_HISTORY_END || writer->diverged != KRC_EVENT_NOTE) {
+        writer->committed = account;
+        writer->committed_filtered = filtered_of(writer);
+    }
     if (reason == KRC_COMMIT_HISTORY_END) { /* the tracker is in the next history */
         writer->earlier_to = point->offset;
         writer->plain_from = 0;
@@ -140,8 +145,6 @@ static int after_commit(struct krc_partition_writer *writer, const struct krc_co
     }
     if (reason == KRC_COMMIT_NEW_FILE)
         krc_sink_end_file(&writer->sink);
-    writer->committed = account;
-    writer->committed_filtered = filtered_of(writer);
     writer->has_noted = writer->has_unstored_identity = false;
     KRC_TRY(krc_tracker_ack(tracker, point->offset, point->epoch, &point->account, error));
     return krc_tracker_committed(tracker, tracker->offsets.seek_generation, point->offset, error);
@@ -207,7 +210,7 @@ static void begin_turn(struct krc_partition_writer *writer)
 
 static void announce(struct krc_partition_writer *writer, const struct krc_commit_position *point)
 {
-    if (writer->run->protocol->announce != NULL)
+    if (writer->run->protocol->announce != NULL && !krc_writer_has_lost_topic(writer))
         writer->run->protocol->announce(writer, point);
 }
 
@@ -223,12 +226,52 @@ static int commit(struct krc_partition_writer *writer, enum krc_commit_reason re
     return failed_before(writer, error);
 }
 
-/* ---- One partition ------------------------------------------------------------------------- */
+/* ---- Records that the log no longer contains ------------------------------------------------ */
+
+bool krc_writer_topic_is_recreated(const struct krc_partition_writer *writer)
+{
+    return writer->diverged == KRC_EVENT_RECREATED ||
+           krc_is_other_topic(&writer->topic->id, &writer->place.topic_id);
+}
+
+bool krc_writer_has_lost_topic(const struct krc_partition_writer *writer)
+{
+    return writer->client != NULL && (krc_writer_topic_is_recreated(writer) ||
+                                      krc_is_absent(writer->topic, writer->place.partition));
+}
+
+bool krc_writer_may_hold_only_copy(const struct krc_partition_writer *writer)
+{
+    if (writer->client == NULL || writer->tracker.source == NULL)
+        return false;
+    int64_t first = krc_greatest(krc_greatest(writer->committed.to, writer->lost_until),
+                                 writer->tracker.offsets.account.from);
+    return writer->is_given_up || krc_writer_has_lost_topic(writer) ||
+           first < krc_writer_fetch(writer)->log_start_offset;
+}
+
+/* The replay of the partition ends here, but what it has read stays in the output. */
+static void stop_at_divergence(struct krc_partition_writer *writer, enum krc_event_type cause)
+{
+    const struct krc_account *read = &writer->tracker.left.account;
+    if (writer->diverged != KRC_EVENT_NOTE)
+        return;
+    writer->diverged = cause;
+    if (writer->joined.owned_from < 0) /* the tracker forgets its start */
+        writer->joined.owned_from = read->from;
+    if (writer->rc >= 0 && read->to > krc_greatest(read->from, writer->committed.to))
+        (void)commit(writer, KRC_COMMIT_HISTORY_END, NULL); /* the writer keeps a failure */
+}
 
 static int refuse_divergence(const struct krc_partition_writer *writer, krc_error *error)
 {
     bool recreated = writer->diverged == KRC_EVENT_RECREATED;
-    if (!recreated && writer->committed.to < 0)
+    if (recreated && writer->committed.to < 0)
+        return krc_fail(error, KRC_E_RECREATED,
+                        "%s-%d was recreated before any of its records were read: run the replay "
+                        "again to read the new topic",
+                        writer->place.topic, (int)writer->place.partition);
+    if (writer->committed.to < 0)
         return krc_fail(error, KRC_E_TRUNCATED,
                         "%s-%d ends before the start offset, or was truncated before the first "
                         "commit: run the replay again, with an offset that the log has",
@@ -242,6 +285,8 @@ static int refuse_divergence(const struct krc_partition_writer *writer, krc_erro
             ? "use a new target to continue"
             : "use --new-history to go on in new files");
 }
+
+/* ---- One partition ------------------------------------------------------------------------- */
 
 static void keep_incident(struct krc_partition_writer *w, const struct krc_event *event,
                           const struct krc_offset_update *reset)
@@ -280,7 +325,7 @@ static void on_event(void *arg, const struct krc_event *event,
 {
     struct krc_partition_writer *writer = arg;
     if (reset != NULL && reset->new_history && !writer->run->options->new_history) {
-        writer->diverged = event->type;
+        stop_at_divergence(writer, event->type);
         return;
     }
     if (reset != NULL && reset->new_history)
@@ -415,11 +460,12 @@ int krc_writer_commit(struct krc_partition_writer *writer, krc_error *error)
 }
 
 /* A stop or a failure commits nothing if commit points have to depend on data alone: the next run
- * goes on from the last one, as after a crash. */
+ * continues at the last one, as after a crash.  That needs a log that still has the records. */
 static bool is_cut_short(const struct krc_partition_writer *writer)
 {
     return writer->run->state != KRC_RUN_GOES_ON && !writer->run->options->follow &&
-           !writer->run->options->join && writer->tracker.offsets.state != KRC_ENDED;
+           !writer->run->options->join && writer->tracker.offsets.state != KRC_ENDED &&
+           !krc_writer_may_hold_only_copy(writer);
 }
 
 bool krc_writer_shares_commits(const struct krc_partition_writer *writer)
@@ -449,6 +495,8 @@ static bool source_failed(const struct krc_partition_writer *writer, int rc)
     case KRC_E_CORRUPT:
     case KRC_E_TOO_LARGE:
     case KRC_E_OUT_OF_RANGE:
+    case KRC_E_TRUNCATED:
+    case KRC_E_RECREATED:
     case KRC_E_UNSUPPORTED:
     case KRC_E_REFUSED:
     case KRC_E_INCOMPLETE:
@@ -558,8 +606,7 @@ bool krc_writer_fails_alone(const struct krc_partition_writer *writer, int rc)
 {
     if (writer->run->options->join)
         return rc == KRC_E_FENCED || rc == KRC_E_INCOMPLETE;
-    return source_failed(writer, rc) || rc == KRC_E_TRUNCATED || rc == KRC_E_RECREATED ||
-           rc == KRC_E_FENCED || krc_run_isolates(writer->run, rc);
+    return source_failed(writer, rc) || rc == KRC_E_FENCED || krc_run_isolates(writer->run, rc);
 }
 
 int krc_writer_finish(struct krc_partition_writer *writer, int rc, struct krc_replay_result *result,

@@ -16,27 +16,10 @@ static int64_t owned_from(const struct krc_partition_writer *writer)
                                           : writer->tracker.offsets.start;
 }
 
-/* Fails if the topic was recreated: it has other offsets. */
-static int find_topic(const struct krc_partition_writer *writer, struct krc_topic **topic,
-                      krc_error *error)
-{
-    const struct krc_topic_partition *place = &writer->place;
-    *topic =
-        krc_topic_with_partition(&writer->client->cluster.metadata, place->topic, place->partition);
-    if (*topic == NULL)
-        return krc_fail(error, KRC_E_NOT_FOUND, "the cluster has no partition %s-%d any more",
-                        place->topic, (int)place->partition);
-    if (krc_is_other_topic(&(*topic)->id, &place->topic_id))
-        return krc_fail(error, KRC_E_RECREATED,
-                        "topic %s was recreated: offsets not committed to group %s", place->topic,
-                        writer->run->config->group_id);
-    return KRC_OK;
-}
-
 int krc_writer_send_commit(struct krc_partition_writer *writer, struct krc_commit_entry *entry,
                            krc_error *error)
 {
-    KRC_TRY(find_topic(writer, &entry->topic, error));
+    entry->topic = writer->topic;
     entry->partition = writer->place.partition;
     int rc = krc_client_commit_one(writer->client, entry, error);
     return rc == KRC_E_INTERRUPTED ? KRC_E_TIMEOUT : rc; /* the answer may still come */
@@ -44,12 +27,11 @@ int krc_writer_send_commit(struct krc_partition_writer *writer, struct krc_commi
 
 int krc_writer_may_commit(const struct krc_partition_writer *writer, krc_error *error)
 {
-    struct krc_topic *topic;
-    KRC_TRY(find_topic(writer, &topic, error));
-    if (krc_member_owns(writer->client->cluster.member, topic, writer->place.partition))
+    const struct krc_topic_partition *place = &writer->place;
+    if (krc_member_owns(writer->client->cluster.member, writer->topic, place->partition))
         return KRC_OK;
     return krc_fail(error, KRC_E_FENCED, "the group revoked %s-%d before its offset was committed",
-                    writer->place.topic, (int)writer->place.partition);
+                    place->topic, (int)place->partition);
 }
 
 int krc_writer_note_pending(const struct krc_partition_writer *writer, int64_t offset,
@@ -111,16 +93,37 @@ static int commit_lineage(struct krc_partition_writer *writer, struct krc_commit
     return rc;
 }
 
+/* The coordinator or the metadata alone may just be behind, so a deletion needs both.  If a stop
+ * prevents the second opinion, the records stay. */
+static bool proves_deletion(struct krc_partition_writer *writer, int16_t refusal)
+{
+    struct krc_topic *topic = writer->topic;
+    const char *name = topic->name;
+    bool was_wanted = topic->is_wanted;
+    if (refusal != KRC_KAFKA_UNKNOWN_TOPIC_OR_PARTITION && refusal != KRC_KAFKA_UNKNOWN_TOPIC_ID)
+        return false;
+    if (krc_writer_has_lost_topic(writer))
+        return true;
+    krc_error ignored;
+    int rc = krc_client_load_topics(writer->client, &name, 1, &ignored);
+    topic->is_wanted = was_wanted;
+    return rc < 0 || krc_writer_has_lost_topic(writer);
+}
+
+/* The group's offsets are deleted with their topic, and no other member can read its records.  So
+ * they stay in this output, and the group gets no offset that it would apply to a new topic. */
 int krc_writer_decide(struct krc_partition_writer *writer, const struct krc_pending *p,
                       int32_t epoch, krc_error *error)
 {
     struct krc_replay_run *run = writer->run;
     struct krc_commit_entry entry = {.offset = p->to, .epoch = epoch};
     krc_error why;
+    if (krc_writer_topic_is_recreated(writer))
+        return krc_pending_resolve(run, p, true, error);
     krc_lineage_add(&writer->joined.lineage, run->sink_id, p->owned_from);
     int rc = commit_lineage(writer, &entry, &why);
     run->unanswered = is_unanswered(rc) ? run->unanswered + 1 : 0;
-    if (rc >= 0)
+    if (rc >= 0 || proves_deletion(writer, entry.error_code))
         return krc_pending_resolve(run, p, true, error);
     int taken = find_out(writer, p, &entry, error);
     if (taken != 0)

@@ -15,7 +15,8 @@ struct commit {
     struct krc_pending pending;
     char *topic, *member_id; /* the texts of `pending` */
     bool is_asked_again;     /* until there is an answer */
-    int rc;                  /* 1: taken, and confirmed; 0: not taken, and cut; or an error */
+    bool is_of_deleted_topic;
+    int rc; /* 1: taken, and confirmed; 0: not taken, and cut; or an error */
     krc_error why;
 };
 
@@ -85,8 +86,7 @@ static void cannot_ask(const struct krc_replay_run *run, struct commit *l)
 }
 
 /* Another output may have these records, too: the user has to decide. */
-static void cannot_decide(const struct krc_replay_run *run, struct commit *l, int rc,
-                          const char *why)
+static void cannot_decide(const struct krc_replay_run *run, struct commit *l, const char *why)
 {
     const struct krc_pending *p = &l->pending;
     char what[900];
@@ -94,7 +94,7 @@ static void cannot_decide(const struct krc_replay_run *run, struct commit *l, in
              "%s; nothing changed. To keep these records, run with sqlite3 in %s: DELETE FROM "
              "pending WHERE topic = '%s' AND partition = %d",
              why, KRC_SHELL(NULL, run->output.store), p->topic, (int)p->partition);
-    fail(run, l, rc, what);
+    fail(run, l, KRC_E_MISMATCH, what);
 }
 
 /* ---- Asking --------------------------------------------------------------------------------- */
@@ -116,23 +116,36 @@ static int is_same_topic(struct krc_replay_run *run, const struct commit *l,
     return rc <= 0 ? rc : krc_same_or_unknown(&topic->id, &row.topic_id);
 }
 
+static void confirm(struct krc_replay_run *run, struct commit *l)
+{
+    l->rc = krc_pending_resolve(run, &l->pending, true, &l->why);
+    l->rc = l->rc < 0 ? l->rc : 1;
+}
+
+/* The group's offsets are deleted with their topic.  The output may then have the only copy of the
+ * records, so it keeps them. */
 static struct krc_topic *find_topic(struct krc_replay_run *run, struct commit *l)
 {
     const char *name = l->topic;
+    struct krc_metadata *metadata = &run->client->cluster.metadata;
+    bool wants_all = metadata->all_wanted;
+    metadata->all_wanted = false; /* a list of all topics also omits those that are denied */
     l->rc = krc_client_load_topics(run->client, &name, 1, &l->why);
+    metadata->all_wanted = wants_all;
     if (l->rc < 0 && l->rc != KRC_E_NOT_FOUND) {
         cannot_ask(run, l);
         return NULL;
     }
     /* a lagging broker may lack the partition; only the coordinator has to know it */
-    struct krc_topic *topic = krc_topic_with_partition(&run->client->cluster.metadata, name, 0);
-    int same = topic == NULL ? 0 : is_same_topic(run, l, topic, &l->why);
+    struct krc_topic *topic = krc_topic_with_partition(metadata, name, 0);
+    int same =
+        topic == NULL || krc_topic_is_gone(topic) ? 0 : is_same_topic(run, l, topic, &l->why);
     if (same > 0)
         return topic;
-    if (same < 0)
-        l->rc = same;
-    else
-        cannot_decide(run, l, KRC_E_NOT_FOUND, "the topic was deleted, with its committed offsets");
+    l->rc = same;
+    l->is_of_deleted_topic = same == 0;
+    if (l->is_of_deleted_topic)
+        confirm(run, l);
     return NULL;
 }
 
@@ -145,8 +158,7 @@ static void compare(struct krc_replay_run *run, struct commit *l,
     krc_lineage_read(&lineage, now->metadata);
     switch (krc_lineage_judge(&lineage, now->offset, run->sink_id, p->owned_from, p->from, p->to)) {
     case KRC_TAKEN:
-        l->rc = krc_pending_resolve(run, p, true, &l->why);
-        l->rc = l->rc < 0 ? l->rc : 1;
+        confirm(run, l);
         return;
     case KRC_NOT_TAKEN:
         l->rc = krc_pending_resolve(run, p, false, &l->why);
@@ -159,7 +171,7 @@ static void compare(struct krc_replay_run *run, struct commit *l,
                  lineage.count > 0
                      ? "no longer records which member wrote offsets that old"
                      : "the commit does not say which member wrote the earlier offsets");
-    cannot_decide(run, l, KRC_E_MISMATCH, why);
+    cannot_decide(run, l, why);
 }
 
 static void ask(struct krc_replay_run *run, struct commit *l)
@@ -244,9 +256,11 @@ static void report(struct krc_replay_run *run, const struct commit *l)
     int64_t from = krc_pending_from(p);
     struct krc_topic_partition place = {.topic = p->topic, .partition = p->partition};
     krc_run_note(run, KRC_KIND_REMARK, &place, from, p->to,
-                 l->rc > 0 ? "the group has the commit of offsets %lld to %lld: they stay"
-                           : "the group does not have the commit of offsets %lld to %lld: they "
-                             "are removed from this output",
+                 l->is_of_deleted_topic ? "the topic was deleted before the group had confirmed "
+                                          "the commit of offsets %lld to %lld: they stay"
+                 : l->rc > 0 ? "the group has the commit of offsets %lld to %lld: they stay"
+                             : "the group does not have the commit of offsets %lld to %lld: they "
+                               "are removed from this output",
                  (long long)from, (long long)p->to);
 }
 

@@ -137,15 +137,11 @@ BOTH(a_topic_that_was_deleted)
     serve_lock();
     world.topic_count = 1;
     serve_unlock();
-    ck_assert_int_eq(joined_replay(), KRC_E_NOT_FOUND);
-    check_says(joined.error.message,
-               "u-0: cannot tell whether group g has the commit of offsets 0 to 5");
-    check_says(joined.error.message, "the topic was deleted");
-    check_says(joined.error.message, "DELETE FROM pending WHERE topic = 'u' AND partition = 0");
-    check_says(joined.notes, "t-0: the group has the commit of offsets 0 to 5: they stay");
-    ck_assert_int_eq(joined_query("SELECT count(*) FROM pending"), 1);
-    ck_assert_int_eq(joined_query("DELETE FROM pending WHERE topic = 'u' AND partition = 0"), -1);
     joined_ok(joined_replay());
+    check_says(joined.notes,
+               "u-0: the topic was deleted before the group had confirmed the commit");
+    check_says(joined.notes, "t-0: the group has the commit of offsets 0 to 5: they stay");
+    ck_assert_int_eq(joined_query("SELECT count(*) FROM pending"), 0);
     joined_expect_file("u-0.00000000000000000000.jsonl", 0, JOINED_RECORDS);
     (void)is_classic;
 }
@@ -160,8 +156,8 @@ BOTH(a_recreated_topic)
     world_recreate(&world.topics[1]);
     world.topics[1].partitions[0].committed = -1;
     serve_unlock();
-    ck_assert_int_eq(joined_replay(), KRC_E_NOT_FOUND);
-    check_says(joined.error.message, "the topic was deleted");
+    joined_ok(joined_replay());
+    check_says(joined.notes, "the topic was deleted");
     joined_expect_file("u-0.00000000000000000000.jsonl", 0, JOINED_RECORDS);
     (void)is_classic;
 }
