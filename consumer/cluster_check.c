@@ -16,7 +16,7 @@
 const char *krc_cluster_id_here(const struct krc_cluster_here *here)
 {
     if (here->client != NULL)
-        return here->client->cluster.metadata.cluster_id;
+        return here->client->cluster.metadata.ids.id;
     return here->places->cluster_id;
 }
 

@@ -106,8 +106,6 @@ int krc_open_for_tool(krc **out, const krc_config *config, krc_error *error)
     KRC_TRY(open_polled(out, config, error));
     (*out)->config->expects_stored_offsets = false; /* the tools acknowledge by themselves */
     (*out)->is_of_tool = true;
-    if ((*out)->client != NULL)
-        (*out)->client->cluster.link.settings.address_check = KRC_REFUSE_OTHER_CLUSTER;
     return KRC_OK;
 }
 

@@ -17,7 +17,6 @@ static struct krc_cluster_settings settings_of(const krc_config *c)
         .rack = c->client_rack,
         .group = c->group_id,
         .only_cluster = c->confinement.cluster_id,
-        .address_check = KRC_FAIL_ON_OTHER_CLUSTER,
         .read_committed = !c->read_uncommitted,
         .auto_create_topics = c->auto_create_topics,
         .rebootstrap = c->rebootstrap,
@@ -209,18 +208,10 @@ void krc_client_end_call(struct krc_client *const *client)
 
 int krc_client_explain(struct krc_client *client, krc_error *error)
 {
-    const struct krc_conn *conn = krc_cluster_auth_failed(&client->cluster);
-    if (client->cluster.metadata.is_other_cluster)
-        return krc_fail(error, KRC_E_MISMATCH,
-                        "the backup was started with cluster.id \"%s\", and the brokers now have "
-                        "\"%s\": if the cluster was lost, restore it first; then continue with "
-                        "--moved-cluster, after which new restore points describe this cluster",
-                        client->config->confinement.cluster_id,
-                        client->cluster.metadata.cluster_id);
-    if (client->cluster.metadata.ids.is_fatal)
-        return krc_error_set_kind(
-            KRC_KIND_OTHER_CLUSTER,
-            krc_fail(error, KRC_E_MISMATCH, "%s", client->cluster.metadata.ids.mismatch), error);
+    struct krc_cluster *cluster = &client->cluster;
+    if (krc_cluster_ids_have_failed(&cluster->metadata.ids))
+        return krc_cluster_ids_explain(&cluster->metadata.ids, &cluster->link, error);
+    const struct krc_conn *conn = krc_cluster_auth_failed(cluster);
     if (conn == NULL)
         return KRC_OK;
     int rc = krc_fail(error, KRC_E_REFUSED, "broker %s:%d: %s", conn->host, (int)conn->port,

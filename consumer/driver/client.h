@@ -89,11 +89,11 @@ void krc_client_end_call(struct krc_client *const *client);
 int krc_client_explain(struct krc_client *client, krc_error *error) KRC_MUST_USE;
 
 /* Returns KRC_E_REFUSED if authentication has failed; each failure is returned only once.  Returns
- * KRC_E_MISMATCH if the client has reached the wrong cluster. */
+ * KRC_E_MISMATCH, from then on, if the client has reached the wrong cluster. */
 KRC_MUST_USE static inline int krc_client_check(struct krc_client *client, krc_error *error)
 {
     const struct krc_cluster *c = &client->cluster;
-    return c->link.has_auth_failure || c->metadata.is_other_cluster || c->metadata.ids.is_fatal
+    return c->link.has_auth_failure || krc_cluster_ids_have_failed(&c->metadata.ids)
                ? krc_client_explain(client, error)
                : KRC_OK;
 }

@@ -14,7 +14,7 @@
 static inline unsigned krc_fact_of_vendor(const struct krc_metadata *metadata)
 {
     static const char prefix[] = "redpanda.";
-    return strncmp(metadata->cluster_id, prefix, sizeof prefix - 1) == 0 ? KRC_FACT_REDPANDA : 0;
+    return strncmp(metadata->ids.id, prefix, sizeof prefix - 1) == 0 ? KRC_FACT_REDPANDA : 0;
 }
 
 static inline unsigned krc_fact_of_policy(const struct krc_topic *topic)

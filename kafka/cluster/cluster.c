@@ -187,7 +187,9 @@ int64_t krc_cluster_tick(struct krc_cluster *cluster)
 {
     krc_nodes_tick(&cluster->nodes);
     int64_t next_ms =
-        cluster->member == NULL ? INT64_MAX : cluster->member->ops->tick(cluster->member);
+        krc_cluster_ids_tick(&cluster->metadata.ids, &cluster->nodes, cluster->metadata.asking > 0);
+    if (cluster->member != NULL)
+        next_ms = krc_sooner(next_ms, cluster->member->ops->tick(cluster->member));
     next_ms = krc_sooner(next_ms, krc_queries_tick(&cluster->queries));
     next_ms = krc_sooner(next_ms, krc_fetching_tick(&cluster->fetching));
     next_ms = krc_sooner(next_ms, krc_requests_tick(&cluster->requests));

@@ -264,15 +264,27 @@ static void greet_again(struct krc_conn *conn, int16_t tried)
         greet(conn, version);
 }
 
-static void become_ready(struct krc_conn *conn)
+static bool has_been_ready(const struct krc_conn *conn)
 {
-    if (conn->used_at_ms == INT64_MAX)
+    return conn->used_at_ms != INT64_MAX;
+}
+
+void krc_conn_admit(struct krc_conn *conn)
+{
+    if (!has_been_ready(conn))
         KRC_TRACE_CONN(conn, event, KRC_TRACE_BROKER, "ready after %lld ms",
                        (long long)(now(conn) - conn->attempt_ms));
     conn->state = KRC_CONN_READY;
     conn->link_failures = conn->link->failures;
     conn->used_at_ms = krc_sooner(conn->used_at_ms, now(conn));
+}
+
+static void await_admission(struct krc_conn *conn)
+{
+    conn->state = KRC_CONN_IDENTIFYING;
     conn->refused = conn->auth_failed = false;
+    if (has_been_ready(conn))
+        krc_conn_admit(conn);
 }
 
 static void greeted(void *arg, const struct krc_response *answer)
@@ -298,7 +310,7 @@ static void greeted(void *arg, const struct krc_response *answer)
     else if (conn->link->settings.sasl != NULL)
         authenticate(conn);
     else
-        become_ready(conn);
+        await_admission(conn);
 }
 
 /* ---- Authentication ------------------------------------------------------------------------- */
@@ -318,12 +330,7 @@ static void be_authenticated(struct krc_conn *conn, int64_t lifetime_ms)
                    krc_sasl_name(conn->link->settings.sasl->mechanism));
     if (lifetime_ms > 0)
         conn->session_ends_ms = now(conn) + (early_ms > APART_MS ? early_ms : APART_MS);
-    become_ready(conn);
-}
-
-static bool has_been_ready(const struct krc_conn *conn)
-{
-    return conn->used_at_ms != INT64_MAX;
+    await_admission(conn);
 }
 
 /*

@@ -7,11 +7,12 @@
  *   RESOLVING       addresses         CONNECTING      connects to the first address
  *   CONNECTING      connected         GREETING        sends ApiVersions, after any TLS handshake
  *   CONNECTING      failure, timeout  CONNECTING      tries the next address, or goes to CLOSED
- *   GREETING        response          READY           API versions are known
+ *   GREETING        response          IDENTIFYING     API versions are known
  *   GREETING        response          AUTHENTICATING  the same, with SASL: sasl.h
  *   GREETING        UNSUPPORTED       GREETING        repeats ApiVersions with a lower version
  *   GREETING        failure, timeout  CONNECTING      tries the next address, or goes to CLOSED
- *   AUTHENTICATING  done              READY
+ *   AUTHENTICATING  done              IDENTIFYING     or READY, if it was READY before
+ *   IDENTIFYING     admitted          READY           see metadata/cluster_ids.h
  *   READY           session ends      AUTHENTICATING  when no request is in flight
  *   AUTHENTICATING  refused           CLOSED          an error, unless it was READY before, or
  *                                                     its credential came from a cache
@@ -32,6 +33,7 @@ enum krc_conn_state {
     KRC_CONN_CONNECTING,
     KRC_CONN_GREETING,
     KRC_CONN_AUTHENTICATING,
+    KRC_CONN_IDENTIFYING,
     KRC_CONN_READY,
 };
 
@@ -154,6 +156,9 @@ void krc_conn_init(struct krc_conn *conn, const char *host, int32_t port);
 
 /* Starts to connect, unless the connection is already open, is being opened, or is in backoff. */
 void krc_conn_want(struct krc_conn *conn);
+
+/* Makes a connection READY, once its broker is known to belong to the cluster. */
+void krc_conn_admit(struct krc_conn *conn);
 
 /* Returns whether a request may be sent now. */
 bool krc_conn_usable(const struct krc_conn *conn);

@@ -22,9 +22,6 @@ struct krc_cluster_settings {
     enum krc_address_family address_family; /* for resolving host names */
     const char *client_id, *rack, *group;
     const char *only_cluster; /* if not NULL or "", metadata with another cluster id is refused */
-    /* If a broker's address leads to another cluster, no group is changed.  With FAIL, the owner stops
-     * reading, too.  With REFUSE, it gets a note and may still inspect the cluster. */
-    enum { KRC_TRUST_ADDRESSES, KRC_FAIL_ON_OTHER_CLUSTER, KRC_REFUSE_OTHER_CLUSTER } address_check;
     bool read_committed;
     bool auto_create_topics;
     bool rebootstrap; /* metadata.recovery.strategy */

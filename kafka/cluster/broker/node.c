@@ -155,7 +155,6 @@ static void move(struct krc_node *node, char *host, int32_t port)
     free(node->host);
     node->host = host;
     node->port = port;
-    node->is_identified = false;
 }
 
 static bool set_rack(struct krc_node *node, struct krc_bytes rack)
@@ -405,6 +404,7 @@ static const char *what_it_does(const struct krc_conn *conn)
         [KRC_CONN_CONNECTING] = "cannot connect yet",
         [KRC_CONN_GREETING] = "connected, but no response",
         [KRC_CONN_AUTHENTICATING] = "authenticating: waiting for the broker or a token",
+        [KRC_CONN_IDENTIFYING] = "no response to the request for its cluster id",
         [KRC_CONN_READY] = "no response",
     };
     if (conn->error[0] == '\0' && is_throttled(conn))

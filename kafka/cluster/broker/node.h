@@ -34,7 +34,6 @@ struct krc_node {
     struct krc_stall stall; /* when to report the errors of the node's connections */
     /* When the newest metadata from this node was requested, or 0 if never. */
     int64_t metadata_ms;
-    bool is_identified;    /* this address has said which cluster it belongs to */
     int refusals;          /* how often the broker has refused additional fetch connections */
     int64_t refuses_to_ms; /* no extra connection is opened before this time */
 };

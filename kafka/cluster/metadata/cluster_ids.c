@@ -1,4 +1,4 @@
-/* Compares the cluster ids of brokers with that of the bootstrap servers. */
+/* Compares the cluster id of each broker with that of a bootstrap server. */
 #include "kafka/cluster/metadata/cluster_ids.h"
 
 #include <stdio.h>
@@ -6,118 +6,164 @@
 
 #include "kafka/protocol/metadata.h"
 
-enum { ID_FRESH_MS = 2000, ID_DOUBT_MS = 5000 };
+enum { INFORMANT_WAIT_MS = 5000 };
 
-static bool has_bootstrap_address(const struct krc_node *node)
+/* ---- Judging a response ---------------------------------------------------------------------- */
+
+/* A broker may have taken over the connection of the bootstrap server that has its address. */
+static struct krc_node *server_at(const struct krc_node *node)
 {
     for (size_t i = 0; i < node->nodes->server_count; i++) {
-        const struct krc_node *server = node->nodes->servers[i];
+        struct krc_node *server = node->nodes->servers[i];
         if (server->port == node->port && strcmp(server->host, node->host) == 0)
-            return true;
+            return server;
     }
+    return NULL;
+}
+
+static bool advertises_stranger(const struct krc_cluster_ids *ids,
+                                const struct krc_metadata_response *response)
+{
+    struct krc_wire_rows rows = response->broker_rows;
+    for (struct krc_metadata_broker broker; krc_wire_next(&rows, &broker, NULL);)
+        if (broker.port == ids->stranger.port && krc_bytes_are(broker.host, ids->stranger.host))
+            return true;
     return false;
 }
 
-static void confirm_mismatch(struct krc_cluster_ids *ids, struct krc_link *link)
+static void adopt(struct krc_cluster_ids *ids, const struct krc_link *link, const char *id)
 {
-    ids->is_fatal = link->settings.address_check == KRC_FAIL_ON_OTHER_CLUSTER;
-    if (!ids->is_fatal && !ids->is_reported)
-        krc_note(link, KRC_KIND_OTHER_CLUSTER, "", ids->mismatch);
-    ids->is_reported = true;
-    ids->state = KRC_IDS_DIFFER;
-    ids->since_ms = link->now_ms;
+    const char *only = link->settings.only_cluster;
+    bool is_unwanted = only != NULL && *only != '\0' && strcmp(only, id) != 0;
+    memcpy(ids->id, id, sizeof ids->id);
+    ids->state = is_unwanted ? KRC_IDS_UNWANTED : KRC_IDS_AGREE;
 }
 
-static void doubt_mismatch(struct krc_cluster_ids *ids, const struct krc_link *link)
+static void doubt(struct krc_cluster_ids *ids, const struct krc_node *node, const char *id)
 {
     ids->state = KRC_IDS_DOUBTED;
-    ids->since_ms = link->now_ms;
+    memcpy(ids->stranger.id, id, sizeof ids->stranger.id);
+    snprintf(ids->stranger.host, sizeof ids->stranger.host, "%s", node->host);
+    ids->stranger.port = node->port;
+    ids->stranger.deadline_ms = 0;
 }
 
-static bool is_id_stale(const struct krc_cluster_ids *ids, const struct krc_link *link)
+bool krc_cluster_ids_accept(struct krc_cluster_ids *ids, const struct krc_response *answer)
 {
-    return link->now_ms - ids->since_ms >= ID_FRESH_MS;
-}
-
-void krc_cluster_ids_renew(struct krc_cluster_ids *ids, const struct krc_link *link)
-{
-    if (ids->state == KRC_IDS_DIFFER && is_id_stale(ids, link))
-        doubt_mismatch(ids, link);
-}
-
-/* The user has named this address, so a cluster that has moved in there is the right one. */
-static void take_bootstrap_id(struct krc_cluster_ids *ids, struct krc_node *server, const char *id)
-{
-    struct krc_nodes *nodes = server->nodes;
-    if (strcmp(id, ids->expected) != 0) {
-        *ids = (struct krc_cluster_ids){.state = KRC_IDS_AGREE};
-        snprintf(ids->expected, sizeof ids->expected, "%s", id);
-        for (size_t i = 0; i < nodes->count; i++)
-            nodes->list[i]->is_identified = nodes->list[i] == server;
+    const struct krc_metadata_response *response = answer->response;
+    struct krc_node *node = answer->node;
+    char id[sizeof ids->id] = "";
+    if (ids->informant == NULL)
+        ids->informant = node->is_server ? node : server_at(node);
+    if (ids->state != KRC_IDS_AGREE && (ids->state != KRC_IDS_DOUBTED || node != ids->informant))
+        return false;
+    if (response->cluster_id.len > 0)
+        snprintf(id, sizeof id, "%.*s", (int)response->cluster_id.len,
+                 (const char *)response->cluster_id.data);
+    if (id[0] == '\0' || strcmp(id, ids->id) == 0) {
+        if (ids->state == KRC_IDS_DOUBTED)
+            ids->state = advertises_stranger(ids, response) ? KRC_IDS_DIFFER : KRC_IDS_AGREE;
+    } else if (ids->id[0] == '\0' || node == ids->informant) {
+        adopt(ids, node->nodes->link, id);
+    } else {
+        doubt(ids, node, id);
     }
-    ids->since_ms = nodes->link->now_ms;
-    if (ids->state == KRC_IDS_DOUBTED)
-        confirm_mismatch(ids, nodes->link);
+    return ids->state == KRC_IDS_AGREE;
 }
 
-void krc_cluster_ids_take(struct krc_cluster_ids *ids, struct krc_node *node, struct krc_bytes id)
+int krc_cluster_ids_explain(const struct krc_cluster_ids *ids, const struct krc_link *link,
+                            krc_error *error)
 {
-    char found[sizeof ids->expected];
-    bool was_identified = node->is_identified;
-    node->is_identified = true;
-    if (id.len == 0)
-        return;
-    snprintf(found, sizeof found, "%.*s", (int)id.len, (const char *)id.data);
-    if (ids->expected[0] == '\0' || has_bootstrap_address(node)) {
-        take_bootstrap_id(ids, node, found);
-    } else if (ids->state == KRC_IDS_AGREE && strcmp(found, ids->expected) != 0) {
-        snprintf(ids->mismatch, sizeof ids->mismatch,
-                 "bootstrap.servers is cluster \"%s\", but its broker's address %.100s:%d leads to "
-                 "cluster \"%s\", so reads and commits would go there: correct "
-                 "advertised.listeners, or the tunnel to that address",
-                 ids->expected, node->host, (int)node->port, found);
-        if (was_identified || is_id_stale(ids, node->nodes->link))
-            doubt_mismatch(ids, node->nodes->link);
-        else
-            confirm_mismatch(ids, node->nodes->link);
-    }
+    if (ids->state == KRC_IDS_UNWANTED)
+        return krc_fail(error, KRC_E_MISMATCH,
+                        "the backup was started with cluster.id \"%s\", and the brokers now have "
+                        "\"%s\": if the cluster was lost, restore it first; then continue with "
+                        "--moved-cluster, after which new restore points describe this cluster",
+                        link->settings.only_cluster, ids->id);
+    int rc =
+        krc_fail(error, KRC_E_MISMATCH,
+                 "bootstrap.servers is cluster \"%s\", but its broker's address %s:%d leads to "
+                 "cluster \"%s\": correct advertised.listeners, or the tunnel to that address",
+                 ids->id, ids->stranger.host, (int)ids->stranger.port, ids->stranger.id);
+    return krc_error_set_kind(KRC_KIND_OTHER_CLUSTER, rc, error);
 }
 
+/* ---- Asking brokers -------------------------------------------------------------------------- */
+
+/* A response with an error names no cluster.  A bootstrap server gets a request for metadata anyway. */
 static void take_identity(void *ids, const struct krc_response *answer)
 {
     const struct krc_metadata_response *response = answer->response;
-    if (answer->rc >= 0)
-        krc_cluster_ids_take(ids, answer->node, response->cluster_id);
+    if (answer->rc < 0 || !krc_cluster_ids_accept(ids, answer))
+        return;
+    for (int i = 0; i < KRC_NODE_CONNS; i++) {
+        struct krc_conn *conn = answer->node->conns[i];
+        if (conn == NULL || conn->state != KRC_CONN_IDENTIFYING)
+            continue;
+        if (response->error_code == 0 || conn->is_server)
+            krc_conn_admit(conn);
+        else
+            krc_conn_failed(conn, false, "%s", krc_kafka_error_text(response->error_code));
+    }
 }
 
-/* A connection with requests in flight is not asked, so each one has at most one such question. */
-static bool ask_identity(struct krc_cluster_ids *ids, struct krc_conn *conn)
+static void identify(struct krc_cluster_ids *ids, struct krc_conn *conn)
 {
     struct krc_metadata_request no_topics = {0};
-    krc_error ignored;
-    return conn->in_flight > 0 ||
-           krc_conn_send(conn, &krc_metadata_api, krc_conn_version(conn, &krc_metadata_api),
-                         &no_topics, 0, take_identity, ids, &ignored) >= 0;
+    krc_error error;
+    bool is_known = ids->id[0] == '\0', is_asked = false;
+    for (int i = 0; i < KRC_NODE_CONNS; i++) {
+        const struct krc_conn *other = conn->node->conns[i];
+        is_known |= other != NULL && other->state == KRC_CONN_READY;
+        is_asked |= other != NULL && other->state == KRC_CONN_IDENTIFYING && other->in_flight > 0;
+    }
+    if (is_asked)
+        return;
+    if (is_known)
+        krc_conn_admit(conn);
+    else if (krc_conn_send(conn, &krc_metadata_api, krc_conn_version(conn, &krc_metadata_api),
+                           &no_topics, 0, take_identity, ids, &error) < 0)
+        krc_conn_failed(conn, false, "%s", error.message);
 }
 
-bool krc_cluster_ids_ask(struct krc_cluster_ids *ids, struct krc_conn *conn)
+static void start_again(struct krc_nodes *nodes, const char *why)
 {
-    return !conn->node->is_identified && !has_bootstrap_address(conn->node) &&
-           ask_identity(ids, conn);
+    krc_nodes_forget(nodes, why);
+    for (struct krc_conn *conn = nodes->conns; conn != NULL; conn = conn->next)
+        krc_conn_close(conn, why);
 }
 
-int64_t krc_cluster_ids_tick(struct krc_cluster_ids *ids, struct krc_nodes *nodes)
+/* Returns when the doubt ends. */
+static int64_t ask_informant(struct krc_cluster_ids *ids, struct krc_nodes *nodes)
 {
-    if (ids->state != KRC_IDS_DOUBTED)
-        return INT64_MAX;
-    if (nodes->link->now_ms >= ids->since_ms + ID_DOUBT_MS) {
-        confirm_mismatch(ids, nodes->link);
-        return nodes->link->now_ms + 1; /* for the requests that wait for the result */
+    int64_t now_ms = nodes->link->now_ms;
+    if (ids->stranger.deadline_ms == 0) {
+        ids->stranger.deadline_ms = now_ms + INFORMANT_WAIT_MS;
+        start_again(nodes, "a broker belongs to another cluster");
     }
-    for (size_t i = 0; i < nodes->server_count; i++) {
-        struct krc_conn *conn = krc_node_conn(nodes->servers[i], KRC_FOR_REQUESTS);
-        if (conn != NULL)
-            ask_identity(ids, conn);
+    if (now_ms >= ids->stranger.deadline_ms || ids->informant == NULL) {
+        ids->state = KRC_IDS_DIFFER;
+        return now_ms + 1; /* wakes the callers that wait */
     }
-    return ids->since_ms + ID_DOUBT_MS;
+    (void)krc_node_conn(ids->informant, KRC_FOR_REQUESTS);
+    return ids->stranger.deadline_ms;
+}
+
+int64_t krc_cluster_ids_tick(struct krc_cluster_ids *ids, struct krc_nodes *nodes,
+                             bool awaits_metadata)
+{
+    int64_t next_ms = ids->state == KRC_IDS_DOUBTED ? ask_informant(ids, nodes) : INT64_MAX;
+    bool is_too_early = false;
+    for (struct krc_conn *conn = nodes->conns; conn != NULL; conn = conn->next) {
+        if (conn->state != KRC_CONN_IDENTIFYING)
+            continue;
+        if (ids->informant == NULL && !conn->is_server)
+            is_too_early = true; /* FindCoordinator has named it before any metadata came */
+        else if (ids->state == KRC_IDS_AGREE ||
+                 (ids->state == KRC_IDS_DOUBTED && conn->node == ids->informant))
+            identify(ids, conn);
+    }
+    if (is_too_early && !awaits_metadata)
+        krc_nodes_forget(nodes, "no bootstrap server has named the cluster yet");
+    return next_ms;
 }

@@ -1,9 +1,22 @@
 /*
- * Notices when a cluster advertises an address at which another cluster listens.  That happens with
- * tunnels and containers: the bootstrap server says "localhost:9092", and means its own host.
+ * Decides whether a broker belongs to the cluster.  A cluster may advertise an address at which
+ * another cluster listens.  That happens with tunnels and containers: the bootstrap server says
+ * "localhost:9092", and means its own host.
  *
- * A broker also reports another id if the whole cluster was replaced.  So a mismatch counts only if a
- * bootstrap server has just confirmed its id, or cannot be asked.
+ * The cluster is the one that the first bootstrap server to respond belongs to.  Any later
+ * connection carries no request until its broker has named that cluster, in a Metadata response
+ * without topics.  Further connections to a broker need no such request while the first is open.
+ *
+ * Another id may also mean that the address is outdated, or that the whole cluster was replaced.  So
+ * krc closes all connections, and asks that bootstrap server again:
+ *
+ *   the bootstrap server                                  result
+ *   has the old id, and advertises the address            the client fails for good
+ *   has the old id, and no longer advertises the address  the client continues
+ *   has a new id                                          the client continues in the new cluster
+ *   does not respond                                      the client fails for good
+ *
+ * A broker that names no cluster is accepted.
  */
 #ifndef KRC_KAFKA_CLUSTER_METADATA_CLUSTER_IDS_H
 #define KRC_KAFKA_CLUSTER_METADATA_CLUSTER_IDS_H
@@ -11,25 +24,38 @@
 #include "kafka/cluster/broker/node.h"
 
 struct krc_cluster_ids {
-    char expected[64];  /* the id that a bootstrap server has reported last; "": unknown */
-    char mismatch[460]; /* describes the first broker that has reported another id; "": none has */
-    enum { KRC_IDS_AGREE, KRC_IDS_DOUBTED, KRC_IDS_DIFFER } state;
-    int64_t since_ms; /* when the doubt began, or else when `expected` was last checked */
-    bool is_reported; /* a note has reported the mismatch */
-    bool is_fatal;    /* the mismatch is confirmed, with KRC_FAIL_ON_OTHER_CLUSTER */
+    enum {
+        KRC_IDS_AGREE,
+        KRC_IDS_DOUBTED,  /* a broker has named another cluster, and `informant` is being asked */
+        KRC_IDS_DIFFER,   /* an address leads to another cluster */
+        KRC_IDS_UNWANTED, /* the cluster is not settings.only_cluster */
+    } state;
+    char id[64]; /* the cluster's id; "": unknown */
+    struct krc_node
+        *informant; /* the bootstrap server that has named it; NULL: none has responded */
+    /* The broker that has named another cluster. */
+    struct {
+        char id[64], host[256];
+        int32_t port;
+        int64_t deadline_ms; /* for the informant's response; 0: the connections are still open */
+    } stranger;
 };
 
-/* Records the id in a node's Metadata response.  A mismatch is fatal, or is noted once. */
-void krc_cluster_ids_take(struct krc_cluster_ids *ids, struct krc_node *node, struct krc_bytes id);
+/* Judges the id in a Metadata response.  Returns whether the response may be used. */
+bool krc_cluster_ids_accept(struct krc_cluster_ids *ids, const struct krc_response *answer);
 
-/* Asks the broker of a ready connection for its cluster id, unless that is known.  Returns whether
- * its response is still awaited. */
-bool krc_cluster_ids_ask(struct krc_cluster_ids *ids, struct krc_conn *conn);
+/* Identifies the brokers of new connections, and settles a doubt.  Call it before anything else is
+ * sent.  `awaits_metadata`: a Metadata request is in flight.  Returns when to call again. */
+int64_t krc_cluster_ids_tick(struct krc_cluster_ids *ids, struct krc_nodes *nodes,
+                             bool awaits_metadata);
 
-/* Doubts a mismatch again, unless it was confirmed a moment ago. */
-void krc_cluster_ids_renew(struct krc_cluster_ids *ids, const struct krc_link *link);
+static inline bool krc_cluster_ids_have_failed(const struct krc_cluster_ids *ids)
+{
+    return ids->state > KRC_IDS_DOUBTED;
+}
 
-/* Asks the bootstrap servers while a mismatch is doubted; returns when to call again. */
-int64_t krc_cluster_ids_tick(struct krc_cluster_ids *ids, struct krc_nodes *nodes);
+/* Returns KRC_E_MISMATCH, with the reason why the client has failed. */
+int krc_cluster_ids_explain(const struct krc_cluster_ids *ids, const struct krc_link *link,
+                            krc_error *error);
 
 #endif

@@ -270,18 +270,6 @@ static void rebootstrap(struct krc_metadata *metadata, const char *why)
     krc_nodes_forget(metadata->nodes, why);
 }
 
-static void take_cluster_id(struct krc_metadata *metadata, struct krc_bytes id)
-{
-    const char *only = metadata->link->settings.only_cluster;
-    if (id.data == NULL || metadata->is_other_cluster ||
-        krc_bytes_compare(id, krc_bytes_of(metadata->cluster_id)) == 0)
-        return; /* avoid a write, because the application may be reading cluster_id */
-    snprintf(metadata->cluster_id, sizeof metadata->cluster_id, "%.*s", (int)id.len,
-             (const char *)id.data);
-    metadata->is_other_cluster =
-        only != NULL && *only != '\0' && strcmp(only, metadata->cluster_id) != 0;
-}
-
 static void take_metadata(struct krc_metadata *metadata, const struct krc_metadata_response *from)
 {
     bool waiting = false, pending = false, unlisted = false;
@@ -325,6 +313,11 @@ static void answered(struct krc_metadata *metadata, const struct krc_response *a
         krc_backoff_fail(metadata->link, &metadata->backoff);
         return;
     }
+    if (!krc_cluster_ids_accept(&metadata->ids, answer)) {
+        metadata->refresh = true;
+        krc_backoff_fail(metadata->link, &metadata->backoff);
+        return;
+    }
     const struct krc_metadata_response *response = answer->response;
     if (response->error_code == KRC_KAFKA_REBOOTSTRAP_REQUIRED &&
         metadata->link->settings.rebootstrap) {
@@ -342,12 +335,6 @@ static void answered(struct krc_metadata *metadata, const struct krc_response *a
         krc_backoff_fail(metadata->link, &metadata->backoff);
         return;
     }
-    take_cluster_id(metadata, response->cluster_id);
-    if (metadata->is_other_cluster) {
-        krc_backoff_fail(metadata->link, &metadata->backoff);
-        return;
-    }
-    krc_cluster_ids_take(&metadata->ids, answer->node, response->cluster_id);
     metadata->unanswered_since_ms = -1;
     metadata->fault = NULL;
     metadata->asked_at_ms = answer->sent_at_ms;
@@ -476,7 +463,8 @@ int64_t krc_metadata_tick(struct krc_metadata *metadata)
 {
     if (metadata->asking > 0 && metadata->unanswered_since_ms >= 0)
         return ask_another(metadata);
-    bool is_wanted = metadata->refresh || metadata->failures != metadata->link->failures;
+    bool is_wanted = metadata->refresh || metadata->failures != metadata->link->failures ||
+                     metadata->nodes->count == 0;
     if (!is_wanted && metadata->link->now_ms < metadata->fresh_to_ms)
         return metadata->fresh_to_ms;
     if (krc_backoff_waits(metadata->link, &metadata->backoff))

@@ -297,8 +297,6 @@ static void ask_coordinator(struct krc_queries *queries, int64_t *next_ms)
     struct krc_coordinator *c =
         krc_coordinator_of(queries->coordinators, KRC_GROUP, link->settings.group);
     struct krc_conn *conn = c == NULL ? NULL : krc_coordinator_conn(c, KRC_FOR_REQUESTS, next_ms);
-    if (conn != NULL && link->settings.address_check == KRC_FAIL_ON_OTHER_CLUSTER)
-        krc_cluster_ids_ask(&queries->metadata->ids, conn); /* its response comes first */
     if (conn != NULL)
         ask_together(queries, q, conn, c, next_ms);
     else if (c == NULL)

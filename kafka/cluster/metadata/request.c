@@ -85,9 +85,6 @@ int krc_request_explain(const struct krc_request *request, krc_error *error)
         return krc_fail(error, request->rc, "the broker is too old for %s", api);
     if (request->rc == KRC_E_NOMEM)
         return krc_fail(error, request->rc, "%s failed: out of memory", api);
-    if (request->rc == KRC_E_MISMATCH && request->mismatch != NULL)
-        return krc_fail(error, request->rc, "group %.200s was not changed: %s",
-                        request->coordinator->key, request->mismatch);
     if (request->error_code == 0)
         return krc_fail(error, request->rc, "no response to %s%s%s", api,
                         request->why[0] == '\0' ? "" : ": ", request->why);
@@ -216,40 +213,6 @@ static void send(struct krc_requests *requests, struct krc_request *request, str
         done(request, rc);
 }
 
-static bool changes_group(const struct krc_request *request)
-{
-    enum krc_api_name api = request->api->id;
-    return api == KRC_API_OFFSET_COMMIT || api == KRC_API_OFFSET_DELETE ||
-           api == KRC_API_DELETE_GROUPS;
-}
-
-/*
- * Returns whether a request may go to its coordinator now.  Before a tool changes a group, it also
- * identifies the other brokers that it has talked to, because the new offsets may come from them.
- */
-static bool may_reach_coordinator(struct krc_requests *requests, struct krc_request *request,
-                                  struct krc_conn *conn)
-{
-    struct krc_cluster_ids *ids = &requests->metadata->ids;
-    bool is_tool = requests->link->settings.address_check == KRC_REFUSE_OTHER_CLUSTER;
-    if (requests->link->settings.address_check == KRC_TRUST_ADDRESSES)
-        return true;
-    bool waits = krc_cluster_ids_ask(ids, conn);
-    if (!changes_group(request))
-        return true;
-    for (struct krc_conn *other = requests->nodes->conns; is_tool && other != NULL;
-         other = other->next)
-        if (other->state == KRC_CONN_READY && other->purpose == KRC_FOR_REQUESTS &&
-            !krc_conn_is_overdue(other))
-            waits |= krc_cluster_ids_ask(ids, other);
-    krc_cluster_ids_renew(ids, requests->link);
-    if (ids->state != KRC_IDS_DIFFER)
-        return ids->state == KRC_IDS_AGREE && !waits;
-    request->mismatch = ids->mismatch;
-    done(request, KRC_E_MISMATCH);
-    return false;
-}
-
 static void try_to_send(struct krc_requests *requests, struct krc_request *request,
                         int64_t *next_ms)
 {
@@ -262,8 +225,7 @@ static void try_to_send(struct krc_requests *requests, struct krc_request *reque
         request->error_code = request->coordinator->error_code;
         done(request, KRC_E_REFUSED);
     }
-    if (conn == NULL ||
-        (request->coordinator != NULL && !may_reach_coordinator(requests, request, conn)))
+    if (conn == NULL)
         return;
     request->version = version_for(request, conn);
     if (request->version < 0)
@@ -283,7 +245,7 @@ int64_t krc_requests_tick(struct krc_requests *requests)
         if (request->state == KRC_REQUEST_DONE) /* wake the caller that waits for the request */
             next_ms = requests->link->now_ms + 1;
     }
-    return krc_sooner(next_ms, krc_cluster_ids_tick(&requests->metadata->ids, requests->nodes));
+    return next_ms;
 }
 
 /* ---- Error reporting ------------------------------------------------------------------------ */

@@ -45,12 +45,11 @@ struct krc_request {
 
     enum { KRC_REQUEST_IDLE, KRC_REQUEST_OPEN, KRC_REQUEST_SENT, KRC_REQUEST_DONE } state;
     int rc; /* the result once the request is DONE; krc_request_explain describes an error */
-    int16_t error_code;   /* the error code of the newest response, or 0 */
-    int16_t version;      /* the API version with which the request was last sent */
-    int64_t sent_ms;      /* when the last request was sent */
-    bool was_sent;        /* the request was sent at least once */
-    char why[200];        /* why the request has failed, if `error_code` does not say */
-    const char *mismatch; /* with KRC_E_MISMATCH, the client's text that names both clusters */
+    int16_t error_code; /* the error code of the newest response, or 0 */
+    int16_t version;    /* the API version with which the request was last sent */
+    int64_t sent_ms;    /* when the last request was sent */
+    bool was_sent;      /* the request was sent at least once */
+    char why[200];      /* why the request has failed, if `error_code` does not say */
     struct krc_backoff backoff;
     struct krc_request_sent *sent;
     struct krc_request *next, **back;

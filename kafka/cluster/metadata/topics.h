@@ -72,9 +72,6 @@ struct krc_metadata {
     /* Called when a partition that is being read gets a new leader. */
     void (*leader_changed)(void *arg, struct krc_topic *topic, int32_t index);
     void *leader_changed_arg;
-    char cluster_id[64]; /* "": unknown */
-    /* The cluster id is not settings.only_cluster; all later metadata is ignored. */
-    bool is_other_cluster;
     struct krc_cluster_ids ids;
 
     struct krc_topic **list;  /* sorted by name */

@@ -146,9 +146,9 @@ START_TEST(only_two_known_clusters_can_differ)
     strcpy(facts.cluster_id, "x");
     RETURNS(continue_at_facts(), KRC_OK, "open 10; epoch 3");
     ck_assert(source.resumed.is_stored && a->history.number == 1);
-    strcpy(metadata->cluster_id, "x");
+    strcpy(metadata->ids.id, "x");
     RETURNS(reopen(), KRC_OK, "open 10; epoch 3");
-    strcpy(metadata->cluster_id, "y");
+    strcpy(metadata->ids.id, "y");
     RETURNS(reopen(), KRC_E_MISMATCH, "");
     RETURNS(seek(), KRC_E_MISMATCH, "");
     ck_assert(error.offset == 10 && error.file_position == -1);

@@ -200,7 +200,7 @@ END_TEST
 
 START_TEST(the_first_rows_claim_the_cluster)
 {
-    strcpy(client.cluster.metadata.cluster_id, "x");
+    strcpy(client.cluster.metadata.ids.id, "x");
     handle.claims_cluster = true;
     RETURNS(commit(0), KRC_OK, "");
     RETURNS(commit(1), KRC_OK, "begin; claim x; put 5; commit");

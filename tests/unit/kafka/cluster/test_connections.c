@@ -26,9 +26,9 @@ static const struct {
     {"n1", 0, KRC_NO_END, 3},            /* ApiVersions, Metadata, Fetch */
     {"n1", KRC_EARLIEST, KRC_NO_END, 4}, /* and ListOffsets */
     {"n1", 0, KRC_PRESENT_END, 4},       /* two of them at once */
-    {"n2", 0, KRC_NO_END, 4},            /* and ApiVersions of the leader */
-    {"n2", KRC_EARLIEST, KRC_NO_END, 5},
-    {"alias", 0, KRC_NO_END, 4}, /* another name may lead to any broker */
+    {"n2", 0, KRC_NO_END, 5},            /* and ApiVersions and the cluster id of the leader */
+    {"n2", KRC_EARLIEST, KRC_NO_END, 6},
+    {"alias", 0, KRC_NO_END, 5}, /* another name may lead to any broker */
 };
 
 START_TEST(round_trips_to_the_first_record)

@@ -218,6 +218,8 @@ START_TEST(of_all_of_it)
                 "caught up 5\n");
     forget_trace();
     world_fail(KRC_API_METADATA, -1, KRC_KAFKA_REBOOTSTRAP_REQUIRED, 1);
+    krc_metadata_refresh(&sim.cluster.metadata);
+    sim_run(1000);
     world_lead(p, 2);
     sim_run(1000);
     ck_assert_ptr_nonnull(strstr(sim.trace, "connect b n2\n"));

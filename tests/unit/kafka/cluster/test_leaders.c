@@ -30,7 +30,7 @@ static struct reader *catch_up(void)
 static void stay_behind(enum krc_api_name api, void *response)
 {
     struct krc_metadata_response *r = response;
-    if (api != KRC_API_METADATA)
+    if (api != KRC_API_METADATA || r->topic_count == 0)
         return;
     r->topics[0].partitions[0].leader_id = 1;
     r->topics[0].partitions[0].leader_epoch = 0;
@@ -75,6 +75,7 @@ START_TEST(metadata_names_the_new_one)
     put_plain(p, 5);
     sim_run(200);
     check_trace("Metadata\n"
+                "Metadata\n" /* identifies n2 */
                 "OffsetForLeaderEpoch n2 t-0 e0\n"
                 "Fetch n2 t-0@5\n"
                 "Fetch n2 t-0@10\n"

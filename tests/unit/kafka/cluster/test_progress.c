@@ -332,11 +332,10 @@ END_TEST
 
 /* ---- Metadata ------------------------------------------------------------------------------- */
 
-/* Changes the leader before each response. */
+/* Changes the leader with each response that describes it. */
 static void change_leader(enum krc_api_name api, void *response)
 {
-    (void)response;
-    if (api == KRC_API_METADATA)
+    if (api == KRC_API_METADATA && ((struct krc_metadata_response *)response)->topic_count > 0)
         world_lead(p, 1 + p->epoch % 2);
 }
 
