@@ -281,7 +281,7 @@ static int read_records(struct reading *r, krc_error *error)
             r->was_refused |=
                 rc == KRC_E_REFUSED || rc == KRC_E_MISMATCH || is_denial(r, rc, error);
             krc_findings_add_error(cmd_findings(), error);
-            if (is_denial(r, rc, error))
+            if (is_denial(r, rc, error) || krc_ended(r->krc))
                 return KRC_OK;
             continue;
         }

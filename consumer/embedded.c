@@ -47,6 +47,8 @@ static bool deliver(krc *handle)
     krc_batch *batch;
     handle->has_group_events = false;
     krc_advance_commits(handle);
+    if (handle->end.is_in_other_cluster)
+        return false;
     int rc = krc_follow_metadata(handle, &error);
     if (rc < 0)
         report_error(handle, &error);

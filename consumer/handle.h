@@ -44,7 +44,10 @@ struct krc_assigned_partition {
     } state;
     int failure; /* the code of the error that has made the partition DONE, or 0 */
     bool paused;
-    bool is_named;      /* the application has assigned the partition itself */
+    bool is_named; /* the application has assigned the partition itself */
+    /* A later subscription has another end, which applies once the partition has reached `until`. */
+    bool has_next_until;
+    int64_t next_until;
     bool resumes;       /* the partition was assigned at KRC_STORED */
     bool is_new;        /* the partition appeared after reading had begun */
     bool is_added;      /* the offset store has recorded fewer partitions in an earlier run */
@@ -181,6 +184,9 @@ struct krc_assigner {
     bool (*is_complete)(const krc *handle);
     /* Returns whether the run ends although it has no partition.  It may be NULL. */
     bool (*has_end)(const krc *handle);
+    /* Returns whether partitions may be assigned that have no end.  NULL: while the consumer is
+     * joined. */
+    bool (*is_endless)(const krc *handle);
     /* Records the doubts about the topics that the run has asked for.  It may be NULL. */
     void (*doubt)(krc *handle);
     void (*close)(krc *handle);
@@ -223,7 +229,9 @@ struct krc_run_end {
         KRC_RUN_COMMITS,   /* the same, and the last timed commit has been requested */
         KRC_RUN_IS_OVER,
     } step;
-    bool has_absent; /* the newest metadata did not show an unfinished partition */
+    bool has_absent;          /* the newest metadata did not show an unfinished partition */
+    bool is_in_other_cluster; /* a poll has returned that error, which all later ones repeat */
+    bool has_given_up; /* so the run no longer waits for the partitions of its subscriptions */
     struct krc_shortfall shortfall;
 };
 
@@ -248,11 +256,10 @@ struct krc_event_keeper {
 
 /* The likely bugs of an application that krc warns of, once each. */
 enum krc_slip {
-    KRC_SLIP_UNREAD_DONE,  /* krc_done finishes records that krc_next has not returned */
-    KRC_SLIP_NO_COMMIT,    /* the application never commits, or finishes nothing before it does */
-    KRC_SLIP_NOT_STORED,   /* polls are expected to finish records (enable.auto.offset.store) */
-    KRC_SLIP_LATE_START,   /* KRC_LATEST is looked up long after the assignment */
-    KRC_SLIP_RESUBSCRIBED, /* krc_subscribe names a topic that has ended */
+    KRC_SLIP_UNREAD_DONE, /* krc_done finishes records that krc_next has not returned */
+    KRC_SLIP_NO_COMMIT,   /* the application never commits, or finishes nothing before it does */
+    KRC_SLIP_NOT_STORED,  /* polls are expected to finish records (enable.auto.offset.store) */
+    KRC_SLIP_LATE_START,  /* KRC_LATEST is looked up long after the assignment */
     KRC_SLIP_COUNT
 };
 

@@ -29,8 +29,7 @@ static int open_source(krc *handle, struct uv_loop_s *loop, bool (*iterate)(void
         return KRC_OK;
     }
     KRC_TRY(krc_client_open(&handle->client, config, loop, iterate, krc_note_kind, handle, error));
-    handle->ending =
-        (struct krc_ending){&handle->client->cluster, config, report_left_out, .arg = handle};
+    krc_ending_init(&handle->ending, &handle->client->cluster, config, report_left_out, handle);
     return KRC_OK;
 }
 

@@ -79,10 +79,19 @@ static bool may_read_store(krc *handle)
     return *retry_ms == 0;
 }
 
+/* A client that has reached the wrong cluster never recovers, so a loop until krc_ended must end. */
+static inline int check_client(krc *handle, krc_error *error)
+{
+    int rc = krc_client_check(handle->client, error);
+    if (rc == KRC_E_MISMATCH)
+        handle->end.is_in_other_cluster = true;
+    return rc;
+}
+
 KRC_INLINE int krc_follow_metadata(krc *handle, krc_error *error)
 {
     uint64_t generation = handle->client->cluster.metadata.generation;
-    KRC_TRY(krc_client_check(handle->client, error));
+    KRC_TRY(check_client(handle, error));
     if (handle->assigner != NULL)
         KRC_TRY(handle->assigner->follow(handle, error));
     if (!may_read_store(handle))
@@ -190,11 +199,13 @@ static int follow_end(krc *handle, krc_error *error)
         return 0;
     if (krc_is_at_end(handle))
         return krc_follow_end(handle, error);
-    if (handle->ending.began_ms != 0 && !handle->reader.catching_up.is_running) {
+    if (handle->client == NULL || handle->reader.catching_up.is_running)
+        return 0;
+    if (handle->ending.began_ms != 0) {
         krc_ending_interrupt(&handle->ending);
         krc_run_continues(handle);
     }
-    return 0;
+    return krc_is_wait_due(&handle->ending) ? krc_follow_wait(handle, error) : 0;
 }
 
 KRC_INLINE int krc_next_batch(krc *handle, krc_batch **out, krc_error *error)
@@ -231,6 +242,8 @@ bool krc_ended(const krc *handle)
 {
     KRC_HOLD(handle);
     const struct krc_record_reader *reader = &handle->reader;
+    if (handle->end.is_in_other_cluster)
+        return true;
     if (!krc_has_read_all(handle))
         return false;
     if (reader->hooks != NULL)
@@ -326,8 +339,6 @@ int krc_poll_wait(krc *handle, int64_t until_ms, bool has_waited, krc_error *err
         poll(NULL, 0, (int)krc_greatest(0, krc_least(until_ms - krc_loop_now_ms(), PAUSE_MS)));
         return KRC_OK;
     }
-    if (handle->reader.catching_up.is_running)
-        until_ms = handle->reader.catching_up.deadline_ms;
     if (has_waited && !krc_is_judging_end(handle))
         KRC_TRY(krc_client_check_interrupt(handle->client, "no record has arrived", error));
     until_ms = krc_commit_has_result(handle) ? 0 : krc_client_look_ms(handle->client, until_ms);

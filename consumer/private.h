@@ -283,6 +283,7 @@ static inline bool krc_is_stopped(const krc *handle)
 static inline void krc_run_continues(krc *handle)
 {
     handle->end.step = KRC_RUN_READS;
+    handle->end.has_given_up = false;
     handle->reported_end &= krc_is_stopped(handle);
 }
 
@@ -393,6 +394,9 @@ int krc_assigned_jump(struct krc_assigned_partition *assigned, int64_t offset,
 int krc_assigned_go_back(struct krc_assigned_partition *assigned, int64_t offset,
                          krc_error *error) KRC_MUST_USE;
 
+/* Reopens a partition that has ended, at its position, and with an end that is looked up again. */
+int krc_assigned_continue(struct krc_assigned_partition *assigned, krc_error *error) KRC_MUST_USE;
+
 /* ---- run_end.c ------------------------------------------------------------------------------ */
 
 /* Returns whether a run that stops at `until` should end by now, even without its topics. */
@@ -413,6 +417,14 @@ int krc_take_verdict(krc *handle, krc_error *error) KRC_MUST_USE;
 
 /* Does both for a poll, and makes the last automatic commit in between.  For krc_read, it only judges. */
 int krc_follow_end(krc *handle, krc_error *error) KRC_MUST_USE;
+
+/* Adds a partition to what the run waits for. */
+void krc_wait_for_assigned(struct krc_wait *wait, const struct krc_assigned_partition *assigned,
+                           int64_t until);
+
+/* Call it while the run is not at its end, and has nothing to deliver.  If it has waited too long, its
+ * partitions end.  KRC_E_TIMEOUT: the cluster has never responded. */
+int krc_follow_wait(krc *handle, krc_error *error) KRC_MUST_USE;
 
 /* ---- doubted_topics.c ----------------------------------------------------------------------- */
 
@@ -469,8 +481,7 @@ bool krc_has_read_all(const krc *handle);
 /* Gets the next batch.  Returns 1, 0 if no batch is ready, or the error of a partition. */
 int krc_next_batch(krc *handle, krc_batch **batch, krc_error *error) KRC_MUST_USE;
 
-/* krc_open for the tools.  They use the client directly, so this ignores work.between.polls.
- * The client refuses to change groups if a broker's address leads to another cluster. */
+/* krc_open for the tools.  They use the client directly, so this ignores work.between.polls. */
 int krc_open_for_tool(krc **handle, const krc_config *config, krc_error *error) KRC_MUST_USE;
 
 /*

@@ -1,6 +1,6 @@
 /*
  * Finds out when a consumer's run is at its end, has that end judged (consumer/source/ending.h), and fails
- * if records are left out.
+ * if records are left out, or if it has waited too long for them.
  */
 #include <stdio.h>
 
@@ -44,11 +44,11 @@ bool krc_is_at_end(const krc *handle)
         return false;
     if (krc_is_retry_due(handle))
         return false;
-    if (handle->assigner != NULL)
+    if (handle->assigner != NULL && !handle->end.has_given_up)
         return handle->assigner->is_complete(handle) &&
                (handle->client == NULL || handle->assigned_count > 0 ||
                 (handle->assigner->has_end != NULL && handle->assigner->has_end(handle)));
-    return handle->client == NULL || handle->assigned_count > 0;
+    return handle->client == NULL || handle->assigned_count > 0 || handle->end.has_given_up;
 }
 
 /* ---- Doubts ---------------------------------------------------------------------------------- */
@@ -135,4 +135,53 @@ KRC_COLD int krc_follow_end(krc *handle, krc_error *error)
         handle->reader.hooks != NULL || handle->untaken.count > 0)
         return KRC_OK;
     return has_committed_last(handle) ? krc_take_verdict(handle, error) : KRC_OK;
+}
+
+/* ---- Giving up ------------------------------------------------------------------------------- */
+
+void krc_wait_for_assigned(struct krc_wait *wait, const struct krc_assigned_partition *assigned,
+                           int64_t until)
+{
+    bool is_open = assigned->state == KRC_ASSIGNED_OPEN;
+    krc_wait_for_partition(wait, &assigned->place,
+                           is_open ? krc_cluster_source_of(assigned->tracker.source)->fetch : NULL,
+                           until);
+}
+
+/* An absent partition is judged at the end. */
+static struct krc_wait wait_of(const krc *handle)
+{
+    const struct krc_assigner *assigner = handle->assigner;
+    struct krc_wait wait = {0};
+    if (assigner != NULL) {
+        wait.is_endless = assigner->is_endless != NULL ? assigner->is_endless(handle)
+                                                       : handle->joining != KRC_NOT_JOINED;
+        wait.awaits_partitions = !assigner->is_complete(handle);
+    }
+    for (const struct krc_assigned_partition *a = handle->assigned; a != NULL && !wait.is_endless;
+         a = a->next)
+        if (a->state != KRC_ASSIGNED_DONE && !a->paused && !krc_assigned_is_absent(a))
+            krc_wait_for_assigned(&wait, a, a->until);
+    return wait;
+}
+
+/* The doubts stay unsettled, because the cluster would not settle them. */
+KRC_COLD int krc_follow_wait(krc *handle, krc_error *error)
+{
+    const struct krc_wait wait = wait_of(handle);
+    if (!krc_judge_wait(&handle->ending, &wait))
+        return KRC_OK;
+    bool has_started = handle->client->cluster.metadata.generation > 0;
+    krc_report_giving_up(&handle->ending, &wait);
+    for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
+        if (a->state != KRC_ASSIGNED_DONE && !a->paused && a->until != KRC_NO_END)
+            krc_assigned_end(a);
+    handle->end.has_given_up = true;
+    if (handle->unfinished == 0) {
+        close_run(handle);
+        handle->end.step = KRC_RUN_FAILS;
+    }
+    if (!has_started)
+        return krc_explain_wait(&handle->ending, &wait, error);
+    return krc_is_at_end(handle) ? krc_follow_end(handle, error) : KRC_OK;
 }

@@ -11,19 +11,37 @@ struct krc_topic_subscription {
     int64_t start, until;
     bool only_watches; /* it assigns nothing */
     struct krc_topic_subscription *next;
+    char topic[]; /* the name or the pattern */
 };
 
-/* Returns whether a partition is assigned already.  If it has ended, the new subscription is in vain. */
-static bool is_assigned(krc *handle, const char *topic, int32_t partition, bool is_new)
+/* ---- Subscribing again ---------------------------------------------------------------------- */
+
+static int take_next_end(struct krc_assigned_partition *assigned, krc_error *error)
 {
-    const struct krc_assigned_partition *assigned = krc_find_assigned(handle, topic, partition);
-    if (assigned != NULL && assigned->state == KRC_ASSIGNED_DONE && !is_new)
-        krc_note_slip(handle, KRC_SLIP_RESUBSCRIBED,
-                      "subscribing again has no effect on %.200s-%d, which has already been read "
-                      "to its end: unassign it first, or subscribe once with KRC_NO_END, and use "
-                      "krc_read with KRC_CATCH_UP to learn when it has caught up",
-                      topic, (int)partition);
-    return assigned != NULL;
+    if (!assigned->has_next_until || assigned->state == KRC_ASSIGNED_OPEN || assigned->failure < 0)
+        return KRC_OK;
+    assigned->has_next_until = false;
+    assigned->until = assigned->next_until;
+    return assigned->state == KRC_ASSIGNED_DONE ? krc_assigned_continue(assigned, error) : KRC_OK;
+}
+
+/* A partition that the application has assigned itself keeps its end until it has reached it. */
+static int extend_assigned(krc *handle, const char *topic, int64_t until, krc_error *error)
+{
+    krc_pattern *pattern = NULL;
+    if (topic[0] == '^' && handle->assigned != NULL)
+        KRC_TRY(krc_pattern_new(&pattern, topic, error));
+    int rc = KRC_OK;
+    for (struct krc_assigned_partition *a = handle->assigned; a != NULL && rc >= 0; a = a->next) {
+        if ((a->is_named && a->state != KRC_ASSIGNED_DONE) ||
+            (rc = krc_topic_match(handle->config, topic, pattern, a->place.topic, error)) <= 0)
+            continue;
+        a->has_next_until = true;
+        a->next_until = until;
+        rc = take_next_end(a, error);
+    }
+    krc_pattern_free(pattern);
+    return rc < 0 ? rc : KRC_OK;
 }
 
 /* ---- In a cluster --------------------------------------------------------------------------- */
@@ -34,7 +52,7 @@ static int assign_found(void *arg, struct krc_topic *topic, int32_t partition, b
     const struct krc_topic_subscription *s = arg;
     struct krc_assigned_partition *assigned;
     int64_t start = is_new && s->start != KRC_STORED ? KRC_EARLIEST : s->start;
-    if (s->only_watches || is_assigned(s->handle, topic->name, partition, is_new))
+    if (s->only_watches || krc_find_assigned(s->handle, topic->name, partition) != NULL)
         return KRC_OK;
     KRC_TRY(krc_add_assigned(s->handle, topic, NULL, partition, start, s->until, &assigned, error));
     s->handle->last_found = assigned;
@@ -60,11 +78,16 @@ static int follow(krc *handle, krc_error *error)
 }
 
 /*
- * Looks for new partitions once all have reached an end timestamp, because a new partition may have
- * earlier records.
+ * Continues the partitions that have a later end.  It also looks for new partitions once all have
+ * reached an end timestamp, because a new partition may have earlier records.
  */
-static void refresh_for_time(krc *handle)
+static void ended(krc *handle)
 {
+    for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next) {
+        krc_error error;
+        if (take_next_end(a, &error) < 0)
+            krc_leave_out(handle, error.message);
+    }
     for (struct krc_topic_subscription *s = handle->subscriptions; s != NULL; s = s->next)
         if (krc_until_is_time(s->until))
             krc_discovery_refresh(&s->discovery);
@@ -92,6 +115,14 @@ static bool has_end(const krc *handle)
     return s == NULL;
 }
 
+static bool is_endless(const krc *handle)
+{
+    const struct krc_topic_subscription *s = handle->subscriptions;
+    while (s != NULL && s->until != KRC_NO_END)
+        s = s->next;
+    return s != NULL;
+}
+
 static void doubt(krc *handle)
 {
     for (struct krc_topic_subscription *s = handle->subscriptions; s != NULL; s = s->next)
@@ -109,10 +140,11 @@ static void close_all(krc *handle)
 }
 
 static const struct krc_assigner assigner = {.follow = follow,
-                                             .ended = refresh_for_time,
+                                             .ended = ended,
                                              .refresh = refresh,
                                              .is_complete = is_complete,
                                              .has_end = has_end,
+                                             .is_endless = is_endless,
                                              .doubt = doubt,
                                              .close = close_all};
 
@@ -151,7 +183,7 @@ static int assign_matching(krc *handle, const char *topic, int64_t start, int64_
     int rc = krc_places_match(&handle->places, handle->config, topic, matches, error);
     for (size_t i = 0; rc >= 0 && i < handle->places.count; i++) {
         const struct krc_log_place *log = &handle->places.list[i];
-        if (matches[i] && !is_assigned(handle, log->topic, log->partition, false))
+        if (matches[i] && krc_find_assigned(handle, log->topic, log->partition) == NULL)
             rc = krc_assign(handle, log->topic, log->partition, start, until, error);
     }
     if (rc >= 0)
@@ -181,17 +213,16 @@ static int check_subscribe(const krc *handle, const char *topic, int64_t start, 
     return KRC_OK;
 }
 
-static int subscribe(krc *handle, const char *topic, int64_t start, int64_t until, krc_error *error)
+static int add_subscription(krc *handle, const char *topic, int64_t start, int64_t until,
+                            krc_error *error)
 {
-    KRC_TRY(check_subscribe(handle, topic, start, error));
-    KRC_TRY(krc_check_until(topic, until, error));
-    if (handle->client == NULL)
-        return assign_matching(handle, topic, start, until, error);
-    struct krc_topic_subscription *s = malloc(sizeof *s);
+    size_t size = strlen(topic) + 1;
+    struct krc_topic_subscription *s = malloc(sizeof *s + size);
     if (s == NULL)
-        return krc_fail_nomem(error, sizeof *s);
+        return krc_fail_nomem(error, sizeof *s + size);
     *s = (struct krc_topic_subscription){
         .handle = handle, .start = start, .until = until, .next = handle->subscriptions};
+    memcpy(s->topic, topic, size);
     int rc = krc_discovery_open(&s->discovery, &handle->client->cluster.metadata, topic,
                                 handle->config->exclude_internal_topics != 0, error);
     if (rc < 0) {
@@ -201,10 +232,40 @@ static int subscribe(krc *handle, const char *topic, int64_t start, int64_t unti
     handle->subscriptions = s;
     handle->assigner = &assigner;
     krc_time_assignment(handle, start);
+    return KRC_OK;
+}
+
+/* The new subscription is the first in the list.  The partitions that its predecessor has not seen
+ * were added since, so it reads them from their beginning. */
+static int replace_predecessor(krc *handle, krc_error *error)
+{
+    struct krc_topic_subscription *s = handle->subscriptions, **at = &s->next, *old;
+    while ((old = *at) != NULL &&
+           (!old->discovery.was_current || strcmp(old->topic, s->topic) != 0))
+        at = &old->next;
+    if (old == NULL)
+        return KRC_OK;
+    *at = old->next;
+    krc_discovery_close(&old->discovery);
+    free(old);
+    KRC_TRY(krc_discovery_run(&s->discovery, assign_found, s, error));
+    s->discovery.was_current = true;
+    krc_discovery_refresh(&s->discovery);
+    return KRC_OK;
+}
+
+static int subscribe(krc *handle, const char *topic, int64_t start, int64_t until, krc_error *error)
+{
+    KRC_TRY(check_subscribe(handle, topic, start, error));
+    KRC_TRY(krc_check_until(topic, until, error));
+    KRC_TRY(extend_assigned(handle, topic, until, error));
+    if (handle->client == NULL)
+        return assign_matching(handle, topic, start, until, error);
+    KRC_TRY(add_subscription(handle, topic, start, until, error));
     handle->seen_generation = 0;
     krc_run_continues(handle);
     krc_wake_embedded(handle);
-    return KRC_OK;
+    return replace_predecessor(handle, error);
 }
 
 int krc_subscribe(krc *handle, const char *topic, int64_t start, int64_t until, krc_error *error)

@@ -155,8 +155,9 @@ KRC_API int krc_join(krc *krc, const char *const *topics, size_t count,
 
 /*
  * Reads all partitions of a topic, without joining a group.  `start` and `until` are as in
- * krc_assign.  Partitions that are already assigned stay as they are, even if they have ended; to
- * read them again, call krc_seek.
+ * krc_assign.  Partitions that are already assigned keep their positions, whatever `start` is.  Once
+ * they have reached their end, they continue to the new `until`.  So a second subscription with
+ * KRC_PRESENT_END reads the records that have arrived since the first.
  *
  * A leading ^ makes `topic` a regular expression, which may match several topics.  It matches
  * internal topics only if "exclude.internal.topics" is false.  The syntax is that of PCRE2, which is
@@ -212,7 +213,8 @@ enum {
  *
  * If a run with this or any other end has to leave records out, krc_read or krc_poll finally returns
  * KRC_E_INCOMPLETE once, with the kind KRC_KIND_END_INCOMPLETE.  docs/reference/ends.md lists the
- * causes, and says how long krc waits for each.
+ * causes, and says how long krc waits for each.  One cause is a cluster that sends nothing new for
+ * five times "default.api.timeout.ms".
  */
 #define KRC_PRESENT_END KRC_LATEST
 
@@ -255,8 +257,8 @@ struct krc_message {
  * call krc_commit or krc_leave first to learn whether the commit succeeds.
  *
  * After 0 or an error, the next KRC_CATCH_UP asks the brokers for the current ends, and tries again
- * the partitions that a broker has refused.  If the brokers do not respond within
- * "default.api.timeout.ms", it returns KRC_E_INCOMPLETE, whereas a first catching up keeps waiting.
+ * the partitions that a broker has refused.  If the brokers do not report those ends within
+ * "default.api.timeout.ms", it returns KRC_E_INCOMPLETE.
  */
 enum { KRC_CATCH_UP = -2 };
 
@@ -411,7 +413,10 @@ typedef struct krc_batch krc_batch;
  *   - A negative code, which krc_last_error describes.  The error concerns one partition, which
  *     stops at the offset of the error.  The next call continues with the other partitions.
  *
- * An unreachable cluster is not an error, because krc keeps retrying.  These errors are special:
+ * Without an end, an unreachable cluster is not an error, because krc keeps retrying.  These errors
+ * are special:
+ *   - KRC_E_TIMEOUT: a run with an end has got no response from the cluster within
+ *     "default.api.timeout.ms" of its start.  The next call ends it with KRC_E_INCOMPLETE.
  *   - KRC_E_LOST: an earlier poll has found that records are missing or wrong, and you have not
  *     read that event.  You get this error once for each such event, and the partition continues.
  *   - KRC_E_INCOMPLETE, with the kind KRC_KIND_END_INCOMPLETE: reading has reached its end, but has
@@ -419,7 +424,8 @@ typedef struct krc_batch krc_batch;
  *   - KRC_E_BUSY: the offset store is locked.  No partition has failed, and a later poll tries
  *     again.
  *   - KRC_E_MISMATCH: the offset store contains offsets from another cluster.  For log directories,
- *     krc_assign returns this error.
+ *     krc_assign returns this error.  With the kind KRC_KIND_OTHER_CLUSTER, a broker's address leads
+ *     to another cluster; reading has ended, and each later call fails in the same way.
  *   - KRC_E_STATE: the consumer has been used with krc_read, or is embedded.
  */
 KRC_API int krc_poll(krc *krc, int timeout_ms, krc_batch **batch) KRC_MUST_USE;
@@ -596,7 +602,7 @@ enum krc_level {
     X(KRC_KIND_OTHER_START, KRC_LEVEL_WARNING, "a start is ignored, or a group is rewound")      \
     X(KRC_KIND_PASSED_OVER, KRC_LEVEL_WARNING, "a seek skips unfinished records")                \
     X(KRC_KIND_NOT_ATOMIC, KRC_LEVEL_WARNING, "a crash could separate results and offsets")      \
-    X(KRC_KIND_OTHER_CLUSTER, KRC_LEVEL_WARNING, "a broker's address leads to another cluster")  \
+    X(KRC_KIND_OTHER_CLUSTER, KRC_LEVEL_FATAL, "a broker's address leads to another cluster")    \
     X(KRC_KIND_IDLE, KRC_LEVEL_WARNING, "nothing has failed, but no records can arrive")         \
     X(KRC_KIND_WINDOW_UNPROVEN, KRC_LEVEL_ERROR, "a time range may be missing records")          \
     X(KRC_KIND_OPEN_TRANSACTION, KRC_LEVEL_INFO, "records wait until a transaction has ended")   \
@@ -1342,7 +1348,8 @@ KRC_API int krc_rollback(krc *krc, krc_error *error) KRC_MUST_USE;
 KRC_API int krc_load_topics(krc *krc, const char *const *topics, size_t count,
                             krc_error *error) KRC_MUST_USE;
 
-/* Replaces a consumer's "default.api.timeout.ms", and returns the previous value. */
+/* Replaces a consumer's "default.api.timeout.ms", and returns the previous value.  That does not change
+ * when a run with an end gives up on its cluster. */
 KRC_API int krc_swap_timeout(krc *krc, int timeout_ms);
 
 /* A partition of a cluster or a log directory.  `is_internal` and the fields after it are set only

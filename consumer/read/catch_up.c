@@ -47,25 +47,13 @@ static bool awaits_added_partitions(struct krc_catching_up *c, struct krc_member
     return true;
 }
 
-/*
- * A group may first give a new member nothing, while other members give partitions up or the coordinator
- * computes the assignment.  So an empty assignment counts only after one more heartbeat, and only if the
- * coordinator shows no partitions on their way.
- */
 static bool has_assignment(krc *handle, struct krc_membership *member)
 {
-    int64_t *empty_since_ms = &handle->reader.catching_up.empty_since_ms;
-    bool is_stable = handle->joining == KRC_JOINED && member->state == KRC_MEMBER_STABLE &&
-                     handle->followed_changes == member->changes && member->unresolved == 0 &&
-                     !member->has_new_topics &&
-                     !awaits_added_partitions(&handle->reader.catching_up, member);
-    if (!is_stable || member->owned_count > 0) {
-        *empty_since_ms = 0;
-        return is_stable;
-    }
-    if (*empty_since_ms == 0)
-        *empty_since_ms = member->lease.renewed_ms;
-    return member->lease.renewed_ms != *empty_since_ms && !krc_member_expects_partitions(member);
+    bool is_followed = handle->joining == KRC_JOINED &&
+                       handle->followed_changes == member->changes &&
+                       krc_member_is_stable(member) &&
+                       !awaits_added_partitions(&handle->reader.catching_up, member);
+    return krc_member_has_final_assignment(member, is_followed);
 }
 
 static bool is_discovered(const krc *handle)
@@ -211,31 +199,20 @@ static bool awaits_end(const krc *handle)
     return false;
 }
 
-/* Returns whether the application has got all records that krc knows of. */
-static bool has_reached_fetched_ends(const krc *handle)
+/* A program that refreshes its data can continue with the old data, so it does not wait long for
+ * newer ends. */
+static bool gives_up(krc *handle, bool are_partitions_known)
 {
-    for (const struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
-        if (a->state != KRC_ASSIGNED_DONE && is_awaited(a) &&
-            !(is_open_in_cluster(a) && fetched_ends_of(a).is_reached))
-            return false;
-    return handle->assigned_count > 0;
-}
-
-/*
- * Returns whether to give up a wait for records.  A program that refreshes its data must be able to
- * continue with the old data.  A program that is still loading has none, so it keeps waiting.
- * Each response restarts the timeout, but only once all ends are known.
- */
-static bool has_timed_out(krc *handle)
-{
-    struct krc_catching_up *c = &handle->reader.catching_up;
-    const struct krc_link *link = &handle->client->cluster.link;
-    bool restarts = c->deadline_ms == 0 || (link->answers != c->responses && !awaits_end(handle));
-    c->responses = link->answers;
-    if (!restarts && link->now_ms < c->deadline_ms)
+    struct krc_wait wait = {.is_impatient =
+                                handle->reader.catching_up.has_succeeded && awaits_end(handle),
+                            .awaits_partitions = !are_partitions_known};
+    for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
+        if (is_behind(a))
+            krc_wait_for_assigned(&wait, a, KRC_PRESENT_END);
+    if (!krc_judge_wait(&handle->ending, &wait))
         return false;
-    c->deadline_ms = krc_loop_now_ms() + handle->config->api_timeout_ms;
-    return !restarts && (c->has_succeeded || has_reached_fetched_ends(handle));
+    krc_report_giving_up(&handle->ending, &wait);
+    return true;
 }
 
 /* ---- Beginning and ending -------------------------------------------------------------------- */
@@ -258,7 +235,7 @@ static int ask_for_ends(krc *handle, krc_error *error)
 int krc_begin_catching_up(krc *handle, krc_error *error)
 {
     struct krc_catching_up *c = &handle->reader.catching_up;
-    c->deadline_ms = 0;
+    krc_restart_wait(&handle->ending);
     c->failure.code = KRC_OK;
     c->is_running = true; /* so that the caller ends it after an error */
     KRC_TRY(ask_for_ends(handle, error));
@@ -293,6 +270,7 @@ void krc_end_catching_up(krc *handle)
 {
     forget_ends(handle);
     handle->reader.catching_up.is_running = false;
+    krc_restart_wait(&handle->ending);
 }
 
 /* With client.rack, fetches may show the ends of a follower that lags.  Returns whether it has asked the
@@ -318,28 +296,22 @@ bool krc_has_caught_up(krc *handle, const krc_batch *next)
     struct krc_catching_up *c = &handle->reader.catching_up;
     /* One partition that is behind settles the question, unless responses may have brought new ends. */
     int64_t loop_ms = handle->client != NULL ? handle->client->cluster.link.now_ms : 0;
-    /* Requests make no progress while the application handles records, so that time does not count. */
-    if (c->has_delivered && c->deadline_ms != 0)
-        c->deadline_ms += loop_ms - c->examined_ms;
-    c->has_delivered = next != NULL;
     if (next != NULL && loop_ms == c->examined_ms && is_behind(next->assigned))
         return false;
     c->examined_ms = loop_ms;
     bool are_known = knows_partitions(handle);
     if (is_any_behind(handle) || !are_known) {
-        if (next != NULL || handle->client == NULL || !has_timed_out(handle))
+        if (next != NULL || handle->client == NULL || !krc_is_wait_due(&handle->ending) ||
+            !gives_up(handle, are_known))
             return false;
-        krc_leave_out(handle, "newer records may exist, because the brokers did not respond within "
-                              "default.api.timeout.ms");
         c->has_timed_out = true;
     } else if (asks_leaders(handle) || !krc_judge_catching_up(handle)) {
-        c->deadline_ms = krc_loop_now_ms() + handle->config->api_timeout_ms;
         return false;
     }
     if (c->failure.code < 0) {
         krc_error_in(&c->failure, "catching up may have missed the newest records");
         krc_leave_out(handle, c->failure.message);
     }
-    c->has_succeeded = true;
+    c->has_succeeded |= !c->has_timed_out;
     return true;
 }

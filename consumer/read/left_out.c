@@ -13,26 +13,13 @@ bool krc_judge_catching_up(krc *handle)
     return krc_judge_run(handle);
 }
 
-/* A position that is committed must not be sent again, because another client may have committed since. */
-static int continue_at(struct krc_assigned_partition *assigned, int64_t position, krc_error *error)
-{
-    struct krc_tracker *tracker = &assigned->tracker;
-    bool is_committed = tracker->offsets.committed == position;
-    KRC_TRY(krc_assigned_go_back(assigned, position, error));
-    if (!is_committed || assigned->state != KRC_ASSIGNED_OPEN)
-        return KRC_OK;
-    return krc_tracker_committed(tracker, tracker->offsets.seek_generation, position, error);
-}
-
-/* A partition that has never had a position begins again at its start. */
 int krc_retry_refused(krc *handle, krc_error *error)
 {
     for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next) {
         if (a->state != KRC_ASSIGNED_DONE || a->failure != KRC_E_REFUSED || a->topic == NULL)
             continue;
         a->reading.refused_at = a->tracker.offsets.position;
-        KRC_TRY(a->reading.refused_at >= 0 ? continue_at(a, a->reading.refused_at, error)
-                                           : krc_assigned_reopen(a, error));
+        KRC_TRY(krc_assigned_continue(a, error));
     }
     return KRC_OK;
 }

@@ -43,7 +43,6 @@ struct krc_partition_reading {
 /* The state of KRC_CATCH_UP. */
 struct krc_catching_up {
     bool is_running;
-    bool has_delivered;     /* the last examination was followed by a batch for the application */
     bool has_read_before;   /* partitions were open at the beginning, or it is not the first one */
     bool has_counted;       /* `partition_count` is from this catching up */
     bool has_asked_leaders; /* for the ends of partitions that were opened meanwhile */
@@ -54,17 +53,11 @@ struct krc_catching_up {
     krc_error failure;           /* of one of the queries, if its code is negative */
     uint64_t awaited_generation; /* of the metadata */
     int64_t examined_ms;         /* the event loop's time when all partitions were last examined */
-    /* The time of the heartbeat that has brought an empty assignment, or 0. */
-    int64_t empty_since_ms;
     /* How many partitions a member's topics had at the last look, and, after that number has grown,
      * its epoch and until when it waits for a new one. */
     int64_t partition_count;
     int32_t old_epoch;
     int64_t rebalance_ms;
-    /* When waiting for the brokers times out, or 0 before the first wait; and the number of
-     * responses that the client had received at the last wait. */
-    int64_t deadline_ms;
-    uint64_t responses;
 };
 
 struct krc_record_reader {

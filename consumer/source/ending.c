@@ -26,6 +26,13 @@ struct krc_end_doubt {
     char text[512]; /* the message for an unlisted topic */
 };
 
+void krc_ending_init(struct krc_ending *end, struct krc_cluster *cluster, const krc_config *config,
+                     void (*report)(void *arg, const struct krc_event *cause), void *arg)
+{
+    *end = (struct krc_ending){cluster, config, report, arg,
+                               .clock.timeout_ms = config->api_timeout_ms};
+}
+
 bool krc_is_absent(const struct krc_topic *topic, int32_t partition)
 {
     return !topic->is_known || krc_topic_is_gone(topic) ||
@@ -146,6 +153,13 @@ void krc_doubt_matched(struct krc_ending *end, struct krc_topic *topic)
             end, (struct krc_end_doubt){.subject = DOUBT_MATCHED, .topic = topic, .partition = -1});
 }
 
+void krc_doubt_unassigned(struct krc_ending *end, struct krc_topic *topic)
+{
+    end->awaited_generation = end->cluster->metadata.generation + 1;
+    krc_metadata_want(&end->cluster->metadata);
+    add_doubt(end, (struct krc_end_doubt){.subject = DOUBT_NAMED, .topic = topic, .partition = -1});
+}
+
 bool krc_has_asked_about(const struct krc_ending *end, const struct krc_topic *topic)
 {
     const struct krc_end_doubt *d = find_doubt(end, topic, -1);
@@ -227,6 +241,8 @@ static enum doubt_verdict judge_unlisted(const struct krc_ending *end,
 static enum doubt_verdict judge_absent(const struct krc_ending *end, const struct krc_end_doubt *d)
 {
     int64_t wait_ms = end->config->api_timeout_ms;
+    if (end->cluster->metadata.generation < end->awaited_generation && end->waited_ms < wait_ms)
+        return VERDICT_OPEN;
     if (!krc_is_absent(d->topic, d->partition))
         return VERDICT_HARMLESS;
     if (!end->has_nothing_else && !krc_topic_is_pending(d->topic))
@@ -250,6 +266,7 @@ static void stop_waiting(struct krc_ending *end)
     end->cluster->metadata.all_wanted |= end->asks_by_name;
     end->cluster->end_alarm_ms = end->began_ms = 0;
     end->asks_by_name = end->awaits_match = false;
+    krc_restart_wait(end);
 }
 
 bool krc_judge_end(struct krc_ending *end)

@@ -5,6 +5,9 @@
  * While it reads a cluster, the owner records each doubt.  When it has read everything, it calls
  * krc_judge_end until that returns true.  A run without doubts costs no request.  Each cause of missing
  * records becomes a note of the kind KRC_KIND_END_INCOMPLETE, and the owner fails if it has seen one.
+ *
+ * The judge also decides when a run gives up before its end.  While the owner has nothing to read, it
+ * describes what it waits for, and passes that to krc_judge_wait.
  */
 #ifndef KRC_CONSUMER_SOURCE_ENDING_H
 #define KRC_CONSUMER_SOURCE_ENDING_H
@@ -13,7 +16,20 @@
 #include "consumer/source/source.h"
 
 struct krc_cluster;
+struct krc_partition_fetch;
 struct krc_topic;
+
+/* The clock of krc_judge_wait. */
+struct krc_wait_clock {
+    int64_t timeout_ms; /* default.api.timeout.ms, which krc_swap_timeout does not change here */
+    int64_t judged_ms, due_ms; /* the times of the last call, and of the next one */
+    int64_t stalled_ms;        /* how long the run has waited since its last progress */
+    bool is_waiting;
+    /* What the last call has seen.  Any change is progress. */
+    bool had_started;
+    size_t partitions;
+    uint64_t offsets;
+};
 
 struct krc_ending {
     struct krc_cluster *cluster;
@@ -30,7 +46,54 @@ struct krc_ending {
     bool asks_by_name;            /* the requests for all topics are suspended */
     int64_t called_ms, waited_ms; /* the time that the owner spends on records is not waited */
     int64_t began_ms; /* when krc_judge_end began to wait for the cluster; 0: it does not wait */
+    uint64_t awaited_generation; /* older metadata does not settle a doubt about a topic */
+    struct krc_wait_clock clock;
 };
+
+void krc_ending_init(struct krc_ending *end, struct krc_cluster *cluster, const krc_config *config,
+                     void (*report)(void *arg, const struct krc_event *cause), void *arg);
+
+/* ---- Before the end: consumer/source/giving_up.c --------------------------------------------- */
+
+/* What a run waits for. */
+struct krc_wait {
+    bool is_endless;        /* the run has no end, so it never gives up */
+    bool is_impatient;      /* it gives up after one timeout instead of five */
+    bool awaits_partitions; /* metadata or a group has yet to say which partitions it reads */
+    /* krc_wait_for_partition sets the other fields. */
+    size_t partitions;
+    const struct krc_topic_partition *first;
+    uint64_t offsets;      /* a sum that changes when records are fetched or read */
+    bool awaits_producers; /* a leader responds, but its log has not reached the run's end yet */
+};
+
+/* Returns whether it is time to call krc_judge_wait again. */
+bool krc_is_wait_due(const struct krc_ending *end);
+
+/* Call it when the run begins to wait for something else. */
+static inline void krc_restart_wait(struct krc_ending *end)
+{
+    end->clock = (struct krc_wait_clock){.timeout_ms = end->clock.timeout_ms};
+}
+
+/* Adds a partition that is neither finished nor paused.  `fetch` is NULL until it is opened. */
+void krc_wait_for_partition(struct krc_wait *wait, const struct krc_topic_partition *place,
+                            const struct krc_partition_fetch *fetch, int64_t until);
+
+/*
+ * Returns true if the run must give up: after default.api.timeout.ms if the cluster has never
+ * responded, and otherwise after five times as long without progress.  The owner then commits what
+ * it has read, and reports the cause with one of the next two functions.
+ */
+bool krc_judge_wait(struct krc_ending *end, const struct krc_wait *wait);
+
+/* Reports a cause of missing records. */
+void krc_report_giving_up(const struct krc_ending *end, const struct krc_wait *wait);
+
+/* Returns KRC_E_TIMEOUT, with what the brokers have failed to do. */
+int krc_explain_wait(const struct krc_ending *end, const struct krc_wait *wait, krc_error *error);
+
+/* ---- At the end ------------------------------------------------------------------------------ */
 
 /* Returns whether the cluster does not show the topic now, or, unless it is -1, the partition. */
 bool krc_is_absent(const struct krc_topic *topic, int32_t partition);
@@ -40,6 +103,10 @@ void krc_doubt_named(struct krc_ending *end, struct krc_topic *topic, int32_t pa
 
 /* Records a pattern's topic that is absent.  Its deletion is no fault, but the metadata may be old. */
 void krc_doubt_matched(struct krc_ending *end, struct krc_topic *topic);
+
+/* Records a topic of which a group has assigned no partition, or has revoked an unfinished one.  Only
+ * newer metadata tells whether other members read it, or whether it was deleted. */
+void krc_doubt_unassigned(struct krc_ending *end, struct krc_topic *topic);
 
 /* Records a wanted topic that the list of all topics omits.  If it is denied, krc reports `text`. */
 void krc_doubt_unlisted(struct krc_ending *end, struct krc_topic *topic, const char *text);

@@ -241,7 +241,8 @@ class Consumer(Handle):
     def subscribe(self, *names: str | Iterable[str], start: int | None = None,
                   until: int = NO_END) -> None:
         """assign() for all partitions, without joining a group.  In a cluster, that includes those
-        that are created later.  A leading ^ makes a topic a regular expression."""
+        that are created later.  A leading ^ makes a topic a regular expression.  Partitions that
+        are already assigned continue at their positions, to the new `until`."""
         if not (topics := topic_names(names)):
             raise errors.InvalidError("subscribe() needs at least one topic")
         start_or_end(start or 0, "start")
@@ -365,8 +366,8 @@ class Consumer(Handle):
     def poll(self, timeout: float | None = math.inf) -> Batch | None:
         """The next batch.  None: there is none within `timeout` seconds, or reading has `ended`.
 
-        An Error usually concerns one partition; the next poll continues with the others.  An
-        unreachable cluster is not an error: krc logs it, and keeps trying.
+        An Error usually concerns one partition; the next poll continues with the others.  Without
+        an end, an unreachable cluster is not an error: krc logs it, and keeps trying.
         """
         this_poll = object()
         try:

@@ -19,6 +19,8 @@ static struct krc_listed_transaction ongoing[ONGOING_MAX];
 static int ongoing_count, responses;
 static int64_t fetched_bytes;
 static bool is_metadata_useless;
+static int32_t stranger; /* the node that belongs to another cluster; 0: none */
+static int stranger_requests;
 static struct {
     int process, signal, countdown;
 } trap;
@@ -54,6 +56,10 @@ static void edit_response(enum krc_api_name api, void *response)
         ((struct krc_metadata_response *)response)->cluster_authorized_operations = INT32_MIN;
     if (api == KRC_API_METADATA && is_metadata_useless)
         ((struct krc_metadata_response *)response)->broker_count = 0;
+    if (api == KRC_API_METADATA && world.answering == stranger)
+        ((struct krc_metadata_response *)response)->cluster_id = build_text("elsewhere");
+    stranger_requests +=
+        world.answering == stranger && api != KRC_API_METADATA && api != KRC_API_API_VERSIONS;
     responses++;
     if (trap.countdown > 0 && --trap.countdown == 0)
         kill(trap.process, trap.signal);
@@ -113,6 +119,29 @@ static void identify(void)
     static char id[64];
     snprintf(id, sizeof id, "%s", word());
     world.cluster_id = id;
+}
+
+/* Prints how many requests the stranger has got, apart from those that identify it. */
+static void estrange(void)
+{
+    stranger = (int32_t)number();
+    printf("%d", stranger_requests);
+}
+
+static void mute(void)
+{
+    int32_t node = (int32_t)number();
+    world.nodes[node].is_mute = number();
+}
+
+static void coordinate(void)
+{
+    world.coordinator = (int32_t)number();
+}
+
+static void recreate(void)
+{
+    world_recreate(topic());
 }
 
 static void grow(void)
@@ -398,6 +427,10 @@ static void obey(char *line)
                  {"delete", delete},
                  {"clear", clear},
                  {"identify", identify},
+                 {"estrange", estrange},
+                 {"mute", mute},
+                 {"coordinate", coordinate},
+                 {"recreate", recreate},
                  {"grow", grow},
                  {"set", set},
                  {"hide", hide},

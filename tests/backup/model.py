@@ -3,6 +3,7 @@
 The lines of cluster.c, in which PLACE is a topic and a partition:
 
     create TOPIC PARTITIONS    delete TOPIC    clear    identify CLUSTER-ID
+    recreate TOPIC    mute NODE 0|1    coordinate NODE    estrange NODE (it has another cluster id)
     grow TOPIC PARTITIONS      set TOPIC NAME VALUE
     hide TOPIC 0|1 (the newest topic)          lead PLACE NODE (-1: none)
     produce PLACE PRODUCER TIME KEY VALUE...   mark PLACE PRODUCER 0|1 (abort or commit)

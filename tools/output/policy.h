@@ -41,8 +41,8 @@ struct krc_replay_policy {
     bool finishes_after_stop;
     /* A deleted topic is given up soon, and is incomplete only if it had unread records. */
     bool expects_deleted_topics;
-    /* A run that does not follow gives up partitions that make no progress. */
-    bool gives_up_stalled;
+    /* A run that does not follow gives up after one default.api.timeout.ms without progress. */
+    bool gives_up_early;
     /* If the storage fails for one partition, the others go on. */
     bool isolates_storage_failures;
 

@@ -41,10 +41,8 @@ static bool read_partition(struct krc_replay_job *job, struct krc_partition_fetc
         return true;
     }
     int rc = krc_writer_next(writer, &job->scratch, &item, &error);
-    if (rc >= 0 && item.type != KRC_ITEM_WAIT) {
+    if (rc >= 0 && item.type != KRC_ITEM_WAIT)
         writer->is_caught_up = item.type == KRC_ITEM_CAUGHT_UP;
-        job->waited_ms = writer->is_caught_up ? job->waited_ms : 0;
-    }
     if (rc >= 0 && (item.type == KRC_ITEM_RECORDS || item.type == KRC_ITEM_PASSED)) {
         note_uncommitted(writer);
         if (item.batch.bytes != NULL && krc_fetch_rotate(fetch, item.batch.chunk))
@@ -110,7 +108,8 @@ static bool is_due(const struct krc_partition_writer *writer, int64_t now_ms)
                             writer->is_caught_up && !writer->durability.has_reached_end;
     return writer->taken.first_ms != 0 && !is_commit_denied(writer) &&
            ((is_quiet && !ends_files) || owes_first_point || tries_bucket(writer) ||
-            has_waited_enough(writer, now_ms) || writer->taken.first_ms < writer->run->all_due_ms);
+            krc_writer_has_lost_topic(writer) || has_waited_enough(writer, now_ms) ||
+            writer->taken.first_ms < writer->run->all_due_ms);
 }
 
 static void commit_due_together(struct krc_replay_job *job, int64_t now_ms)
@@ -214,6 +213,8 @@ static bool is_late(const krc_replay_options *options)
 static bool is_over(struct krc_replay_job *job, bool was_late)
 {
     struct krc_replay_run *run = job->run;
+    if (job->has_given_up)
+        return true;
     if (run->options->join)
         return run->state != KRC_RUN_GOES_ON || krc_job_has_read_all(job) ||
                krc_run_is_stopped(run);
@@ -234,6 +235,8 @@ static void check_cluster_access(struct krc_replay_job *job)
     if (rc == KRC_E_MISMATCH && job->run->state != KRC_RUN_GOES_ON)
         return; /* another cluster has the address, and that was said */
     if (!job->run->options->follow || rc == KRC_E_MISMATCH) {
+        for (size_t i = 0; rc < 0 && i < job->count; i++)
+            job->writers[i]->is_given_up = true;
         krc_run_end_if_failed(job->run, rc, &error);
     } else if (rc < 0 && krc_loop_now_ms() >= job->refusal_ms) {
         job->refusal_ms = krc_loop_now_ms() + REFUSALS_APART_MS;
@@ -250,11 +253,9 @@ static void wait_for_records(struct krc_replay_job *job, int64_t until_ms)
         krc_job_end_done(job);
         return;
     }
-    int64_t begun_ms = krc_loop_now_ms();
     krc_loop_run(job->client->loop, until_ms);
-    /* a process that was suspended has not waited */
-    job->waited_ms += krc_least(krc_loop_now_ms() - begun_ms, QUIET_MS);
     check_cluster_access(job);
+    krc_job_judge_wait(job);
 }
 
 static void read_partitions(struct krc_replay_job *job)
@@ -269,7 +270,7 @@ static void read_partitions(struct krc_replay_job *job)
             krc_job_end_done(job);
             krc_job_confirm(job, SIZE_MAX);
             bool was_late = is_late(job->run->options);
-            if (was_late)
+            if (was_late && !job->has_given_up)
                 krc_job_begin_last_partitions(job);
             if (is_over(job, was_late))
                 return;
@@ -285,7 +286,7 @@ static void read_partitions(struct krc_replay_job *job)
             look_ms = now_ms + KRC_REPLAY_LOOK_MS;
         }
         struct krc_partition_fetch *fetch = krc_fetch_first_ready(&job->client->cluster.fetching);
-        if (fetch == NULL)
+        if (fetch == NULL || job->has_given_up)
             wait_for_records(job, look_ms);
         else if (!read_partition(job, fetch) && job->run->protocol->confirm == NULL &&
                  (job->done_count == 0 || job->run->state != KRC_RUN_GOES_ON))
@@ -297,7 +298,8 @@ static bool is_left_to_next_run(const struct krc_partition_writer *w)
 {
     return w->run->state == KRC_RUN_STOPPED && w->run->options->follow && w->rc >= 0 &&
            !krc_policy_of(w->run->config)->finishes_after_stop &&
-           w->run->output.kind.sink->commit_ends_files && w->sink.uncommitted > 0;
+           w->run->output.kind.sink->commit_ends_files && w->sink.uncommitted > 0 &&
+           !krc_writer_may_hold_only_copy(w);
 }
 
 /* From the last one on, because a writer that ends leaves its place to the last.  A backlog
@@ -331,8 +333,7 @@ void krc_replay_cluster(struct krc_replay_job *job)
     krc_run_end_if_failed(run, rc, &error); /* without this job its share would be missing */
     if (rc >= 0) {
         job->opened_ms = job->swept_ms = krc_loop_now_ms();
-        job->ending =
-            (struct krc_ending){&job->client->cluster, run->config, krc_run_report, .arg = run};
+        krc_ending_init(&job->ending, &job->client->cluster, run->config, krc_run_report, run);
         krc_job_begin_partitions(job);
         run->begun_jobs++;
         read_partitions(job);

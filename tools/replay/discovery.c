@@ -13,6 +13,21 @@ bool krc_run_looks_for_more(const struct krc_replay_run *run)
     return run->options->follow && !run->options->join && run->options->wants != NULL;
 }
 
+/* A member with an end reads its other topics before it fails for a missing or denied one. */
+static bool may_leave_out(const struct krc_replay_run *run, const struct krc_client *client,
+                          const krc_error *error)
+{
+    const krc_replay_options *options = run->options;
+    if (!options->join || options->follow ||
+        (error->code != KRC_E_NOT_FOUND && krc_error_kind(error) != KRC_KIND_TOPIC_DENIED))
+        return false;
+    for (size_t i = 0; i < options->topic_count; i++)
+        if (options->topics[i][0] == '^' ||
+            krc_topic_with_partition(&client->cluster.metadata, options->topics[i], 0) != NULL)
+            return true;
+    return false;
+}
+
 /* The topics that are named, and all if there is a regular expression.  To recover only all: a
  * named one may be gone. */
 static int load_topics(struct krc_replay_run *run, struct krc_client *client, krc_error *error)
@@ -28,6 +43,8 @@ static int load_topics(struct krc_replay_run *run, struct krc_client *client, kr
     }
     int rc = krc_client_load_topics(client, names, count, error);
     free(names);
+    if (rc < 0 && may_leave_out(run, client, error))
+        rc = KRC_OK;
     if (rc >= 0 && count > 0 && count < given)
         rc = krc_client_load_topics(client, NULL, 0, error);
     return krc_advise_for(KRC_API_FETCH, rc, error);

@@ -33,14 +33,6 @@ static bool is_deleted(const struct krc_topic *topic, int32_t partition,
            says_unknown(krc_writer_fetch(writer)->query.last_error);
 }
 
-static void give_up_writer(struct krc_replay_job *job, struct krc_partition_writer *w,
-                           krc_error *why)
-{
-    krc_error_at(why, w->place.topic, w->place.partition, -1, -1);
-    krc_run_fail(job->run, why->code, why);
-    krc_job_end_soon(job, w);
-}
-
 /* To a backup, a topic that is gone before it has seen new records is like one that was deleted just
  * before the run. */
 static void end_deleted_writer(struct krc_replay_job *job, struct krc_partition_writer *w)
@@ -55,7 +47,10 @@ static void end_deleted_writer(struct krc_replay_job *job, struct krc_partition_
         "%s-%d: the topic was deleted before it was read to its end; what is archived of "
         "it stays",
         w->place.topic, (int)w->place.partition);
-    give_up_writer(job, w, &why);
+    krc_error_at(&why, w->place.topic, w->place.partition, -1, -1);
+    krc_run_fail(job->run, why.code, &why);
+    w->is_given_up = true;
+    krc_job_end_soon(job, w);
 }
 
 /* A replay that ends by itself would wait for ever.  It cannot take a partition up again, as a follower
@@ -78,30 +73,6 @@ static void end_deleted_writers(struct krc_replay_job *job, int64_t now_ms)
             w->unknown_ms = now_ms;
         if (w->unknown_ms != 0 && now_ms - w->unknown_ms >= patience_ms)
             end_deleted_writer(job, w);
-    }
-}
-
-static bool awaits_remote_storage(const struct krc_partition_writer *w)
-{
-    const struct krc_partition_fetch *f = krc_writer_fetch(w);
-    return krc_fetch_is_remote(f) ||
-           (f->query.state != KRC_QUERY_IDLE && krc_query_reads_remote(&f->query));
-}
-
-/* A backup that cron starts has to end, and the other topics still get their point. */
-static void end_stalled_writers(struct krc_replay_job *job)
-{
-    krc_error why;
-    for (size_t i = job->count; i-- > 0 && job->waited_ms >= job->run->config->api_timeout_ms;) {
-        if (i >= job->count || job->writers[i]->is_done)
-            continue;
-        struct krc_partition_writer *w = job->writers[i];
-        (void)krc_fail(&why, KRC_E_TIMEOUT,
-                       "%s-%d is not saved to its end: the cluster has sent nothing for %lld ms "
-                       "(default.api.timeout.ms); check its leader%s",
-                       w->place.topic, (int)w->place.partition, (long long)job->waited_ms,
-                       awaits_remote_storage(w) ? "'s remote storage" : "");
-        give_up_writer(job, w, &why);
     }
 }
 
@@ -220,10 +191,8 @@ static void try_group_again(struct krc_replay_job *job, int64_t now_ms)
 
 void krc_job_heal(struct krc_replay_job *job, int64_t now_ms)
 {
-    if (!job->run->options->follow && !job->run->options->join)
+    if (!job->run->options->follow)
         end_deleted_writers(job, now_ms);
-    if (!job->run->options->follow && krc_policy_of(job->run->config)->gives_up_stalled)
-        end_stalled_writers(job);
     try_group_again(job, now_ms);
     for (struct krc_health *h = job->health; h != NULL && job->run->state == KRC_RUN_GOES_ON;
          h = h->next) {

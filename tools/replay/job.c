@@ -29,6 +29,7 @@ void krc_job_close(struct krc_replay_job *job)
         job->health = h->next;
     free(job->writers);
     krc_index_free(&job->begun);
+    krc_index_free(&job->assigned_topics);
     krc_buffer_free(&job->scratch);
     krc_decoded_free(&job->decoded);
     krc_unpacker_free(job->unpacker);
@@ -105,10 +106,20 @@ static int end_writer(struct krc_replay_job *job, struct krc_partition_writer *w
     return rc;
 }
 
+/* A group also revokes the partitions of a deleted topic. */
+static bool is_revoked_early(const struct krc_partition_writer *writer, int rc)
+{
+    const struct krc_replay_run *run = writer->run;
+    return run->options->join && !run->options->follow && run->state == KRC_RUN_GOES_ON &&
+           rc >= 0 && !writer->is_given_up && writer->tracker.offsets.state != KRC_ENDED;
+}
+
 void krc_job_end(struct krc_replay_job *job, struct krc_partition_writer *writer, int rc,
                  krc_error *error)
 {
     struct krc_topic_partition place = writer->place;
+    if (is_revoked_early(writer, rc))
+        krc_doubt_unassigned(&job->ending, writer->topic);
     if (end_writer(job, writer, rc, error) != KRC_E_FENCED)
         return;
     if ((rc = KRC_OPTIONAL(job->run->protocol->fenced, job, &place, error)) < 0)
@@ -263,13 +274,14 @@ void krc_job_begin(struct krc_replay_job *job, struct krc_topic *topic, int32_t 
         return;
     writer->topic = topic;
     writer->wrote_ms = krc_loop_now_ms();
-    job->waited_ms = 0;
     if (joined != NULL)
         writer->joined = *joined;
     writer->policy = (struct krc_partition_query){KRC_QUERY_CLEANUP, topic, .partition = partition};
     if (run->output.kind.target != NULL && topic->cleanup == KRC_CLEANUP_UNKNOWN)
         krc_query_ask(&job->client->cluster.queries, &writer->policy);
     int rc = run->options->follow ? attach_health(job, topic, writer, &error) : KRC_OK;
+    if (run->options->join && !run->options->follow)
+        rc = krc_index_put(&job->assigned_topics, topic->number, topic, &error);
     if (rc >= 0 && krc_policy_of(run->config)->keeps_anchors)
         rc = krc_writer_keep_anchors(writer, &error);
     if (rc >= 0)

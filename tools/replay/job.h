@@ -25,14 +25,16 @@ struct krc_replay_job {
     struct krc_health *health; /* when following: a list of all partitions that were ever begun */
     struct krc_index begun;    /* the entries of `health`, by krc_partition_key */
     struct krc_ending ending;  /* only for a cluster */
+    bool has_given_up;         /* it has waited too long for the cluster */
+    /* For a member with an end: the topics of which it has begun a partition, by their numbers. */
+    struct krc_index assigned_topics;
     /* Finds new partitions, if the replay looks for them. */
     struct krc_discovery discovery;
     uint64_t seen_changes;        /* the metadata's change count when `discovery` last ran */
     uint64_t seen_member_changes; /* the group membership's change count, as last seen */
     /* For a cluster: when the job began, and when it last looked for idle files. */
     int64_t opened_ms, swept_ms;
-    int64_t waited_ms; /* time spent waiting for the cluster since a partition last made progress */
-    int64_t note_ms;   /* with journals: the earliest time to send offsets to the group again */
+    int64_t note_ms; /* with journals: the earliest time to send offsets to the group again */
     /* With --follow: when to try again to commit offsets that the group has refused. */
     int64_t group_retry_ms;
     /* With --follow: when to report refused credentials again. */
@@ -112,6 +114,9 @@ static inline bool krc_job_retakes(const struct krc_replay_job *job)
 
 /* Whether all partitions that the group gave are read to the end that was asked for. */
 bool krc_job_has_read_all(const struct krc_replay_job *job);
+
+/* Records the doubts about the member's topics of which it has not read any partition. */
+void krc_job_doubt_unassigned(struct krc_replay_job *job);
 
 /* Leaves the group; all writers have ended. */
 void krc_job_leave_group(struct krc_replay_job *job);

@@ -1,9 +1,72 @@
-/* Finds the topics that a replay by pattern no longer sees, and waits for the verdict on its end. */
+/* Tells the judge of a run's end what a replay waits for, and which topics it may have missed. */
 #include "replay/left_out.h"
 
+#include "base/clock.h"
 #include "consumer/source/former_topics.h"
 #include "output/policy.h"
 #include "output/stored_topics.h"
+#include "replay/writer_fetch.h"
+
+/* ---- Before the end -------------------------------------------------------------------------- */
+
+static bool awaits_remote_storage(const struct krc_partition_writer *w)
+{
+    const struct krc_partition_fetch *f = krc_writer_fetch(w);
+    return krc_fetch_is_remote(f) ||
+           (f->query.state != KRC_QUERY_IDLE && krc_query_reads_remote(&f->query));
+}
+
+/* A backup needs a failure for each partition, so that the other topics still get their point. */
+static void fail_unsaved(const struct krc_partition_writer *w, const krc_error *cause)
+{
+    krc_error why;
+    int rc =
+        krc_fail(&why, cause->code, "%s-%d is not saved to its end%s: %.700s", w->place.topic,
+                 (int)w->place.partition,
+                 awaits_remote_storage(w) ? " in its leader's remote storage" : "", cause->message);
+    krc_error_at(&why, w->place.topic, w->place.partition, -1, -1);
+    krc_run_fail(w->run, rc, &why);
+}
+
+static void give_up(struct krc_replay_job *job, const struct krc_wait *wait)
+{
+    krc_error cause;
+    bool fails_each = wait->is_impatient && wait->partitions > 0;
+    if (fails_each)
+        (void)krc_explain_wait(&job->ending, wait, &cause);
+    else
+        krc_report_giving_up(&job->ending, wait);
+    for (size_t i = 0; i < job->count; i++) {
+        job->writers[i]->is_given_up = true;
+        if (fails_each && !job->writers[i]->is_done)
+            fail_unsaved(job->writers[i], &cause);
+    }
+    job->has_given_up = true;
+}
+
+void krc_job_judge_wait(struct krc_replay_job *job)
+{
+    const struct krc_replay_run *run = job->run;
+    if (job->has_given_up || run->state != KRC_RUN_GOES_ON || !krc_is_wait_due(&job->ending))
+        return;
+    struct krc_wait wait = {.is_endless = run->options->follow && run->options->follow_until == 0,
+                            .is_impatient =
+                                !run->options->follow && krc_policy_of(run->config)->gives_up_early,
+                            .awaits_partitions = run->options->join};
+    for (size_t i = 0; i < job->count && !wait.is_endless; i++) {
+        const struct krc_partition_writer *w = job->writers[i];
+        if (w->is_done || krc_health_is(w->health, KRC_HEALTH_PAUSED))
+            continue;
+        /* A follower waits for a deleted topic until its end time. */
+        if (!run->options->follow || !krc_writer_has_lost_topic(w) ||
+            krc_now_ms() >= krc_until_time(run->options->follow_until))
+            krc_wait_for_partition(&wait, &w->place, krc_writer_fetch(w), w->until);
+    }
+    if (krc_judge_wait(&job->ending, &wait))
+        give_up(job, &wait);
+}
+
+/* ---- At the end ------------------------------------------------------------------------------ */
 
 struct former_topics {
     struct krc_replay_job *job;
@@ -52,15 +115,18 @@ void krc_job_judge_end(struct krc_replay_job *job)
 {
     struct krc_replay_run *run = job->run;
     krc_error error;
-    if (run->state == KRC_RUN_GOES_ON && looks_for_former_topics(job) &&
-        doubt_former_topics(job, &error) < 0) {
+    bool is_at_end = run->state == KRC_RUN_GOES_ON && !job->has_given_up;
+    if (is_at_end && run->options->join && !run->options->follow)
+        krc_job_doubt_unassigned(job);
+    if (is_at_end && looks_for_former_topics(job) && doubt_former_topics(job, &error) < 0) {
         krc_error_in(&error, "cannot check whether the cluster denies a topic of the output");
         krc_run_fail(run, error.code, &error);
     }
-    while (run->state == KRC_RUN_GOES_ON && !krc_judge_end(&job->ending)) {
+    while (is_at_end && run->state == KRC_RUN_GOES_ON && !krc_judge_end(&job->ending)) {
         int64_t now_ms = krc_loop_now_ms();
         if (now_ms < krc_ending_grace_ms(&job->ending) || !krc_run_is_stopped(run))
             krc_loop_run(job->client->loop, now_ms + KRC_REPLAY_LOOK_MS);
+        krc_run_end_if_failed(run, krc_client_check(job->client, &error), &error);
     }
     krc_ending_free(&job->ending);
 }

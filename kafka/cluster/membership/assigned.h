@@ -68,6 +68,7 @@ struct krc_unassigned {
 struct krc_target_check {
     int32_t empty_in_epoch; /* the group's epoch when our target assignment was last seen empty */
     int64_t heartbeat_ms;   /* the time of the heartbeat after which we last asked */
+    int64_t empty_since_ms; /* the time of the heartbeat that has brought no partitions, or 0 */
     struct krc_bytes group;
     struct krc_consumer_group_describe_request body;
     struct krc_request request;

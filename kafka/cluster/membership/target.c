@@ -47,7 +47,8 @@ static void ask_for_target(struct krc_membership *member)
     krc_request_begin(member->requests, &t->request);
 }
 
-bool krc_member_expects_partitions(struct krc_membership *member)
+/* If the coordinator refuses to tell, no partitions are expected. */
+static bool expects_partitions(struct krc_membership *member)
 {
     const struct krc_target_check *t = &member->target;
     bool was_refused = t->request.state == KRC_REQUEST_DONE && t->request.rc < 0;
@@ -56,4 +57,20 @@ bool krc_member_expects_partitions(struct krc_membership *member)
     if (!krc_request_is_pending(&t->request) && t->heartbeat_ms != member->lease.renewed_ms)
         ask_for_target(member);
     return true;
+}
+
+/*
+ * A group may first give a new member nothing, while other members give partitions up or the
+ * coordinator computes the assignment.  So an empty assignment counts only after one more heartbeat.
+ */
+bool krc_member_has_final_assignment(struct krc_membership *member, bool is_followed)
+{
+    int64_t *empty_since_ms = &member->target.empty_since_ms;
+    if (!is_followed || member->owned_count > 0) {
+        *empty_since_ms = 0;
+        return is_followed;
+    }
+    if (*empty_since_ms == 0)
+        *empty_since_ms = member->lease.renewed_ms;
+    return member->lease.renewed_ms != *empty_since_ms && !expects_partitions(member);
 }

@@ -10,8 +10,17 @@
 
 #include "kafka/cluster/membership/assigned.h"
 
-/* Returns whether partitions may be on their way to a stable member that owns none.  It asks the
- * coordinator at most once per heartbeat.  If the coordinator refuses to tell, it returns false. */
-bool krc_member_expects_partitions(struct krc_membership *member);
+/* Returns whether the group knows all of the member's topics, and is not changing its assignment. */
+static inline bool krc_member_is_stable(const struct krc_membership *member)
+{
+    return member->state == KRC_MEMBER_STABLE && member->unresolved == 0 && !member->has_new_topics;
+}
+
+/*
+ * Returns whether a run with an end has all the partitions that it is going to get, which may be none.
+ * `is_followed`: the member is stable, and its reader has applied all changes.  For a member without
+ * partitions, this asks the coordinator at most once per heartbeat.
+ */
+bool krc_member_has_final_assignment(struct krc_membership *member, bool is_followed);
 
 #endif

@@ -120,6 +120,7 @@ class Consumer(Generic[Connection]):
             on_registry_failure=self.__registry_guard.take_failure,
             caught_up_events=on_event is not None,
         )
+        self.__source.shorten_calls(self.__consumer)
 
     def __enter__(self) -> Self:
         return self

@@ -34,6 +34,10 @@ class Ending:
         self._failure: errors.Error | None = None
         self._losses: list[Loss] = []
 
+    @property
+    def has_failed(self) -> bool:
+        return self._failure is not None
+
     def defers(self, error: errors.Error) -> bool:
         """Takes a poll's error if the run can continue with the other partitions."""
         stops_partition = error.partition is not None and error.level == logging.ERROR

@@ -215,7 +215,8 @@ class Progress:
         self._forget([place for place, row in self.rows.items() if rows.get(place) != row])
         self._forget(self.rows.keys() - assigned)
         places = [place for place in assigned if place not in self.rows]
-        places = self.starts.those_due(places, has_others=any(map(rows.get, assigned)))
+        awaits_end = self.ending.has_end and not self._consumer.ended
+        places = self.starts.those_due(places, awaits_end or any(map(rows.get, assigned)))
         if not places and self._source.is_cluster:
             changed = self._deletions.review(rows, tables)
             self.rows |= {place: row for place, row in changed.items() if place in self.rows}

@@ -149,9 +149,10 @@ class Run:
             progress.fetching.note_absence()
             has_sought = progress.place(self._connected())
             self._settle()
-            if has_ended and progress.starts.is_waiting:
+            awaits_start = progress.starts.is_waiting and not progress.ending.has_failed
+            if has_ended and awaits_start:
                 self._sleep(WAIT_SECONDS)  # polls return at once
-            has_ended = has_ended and not has_sought and not progress.starts.is_waiting
+            has_ended = has_ended and not has_sought and not awaits_start
             progress.copy_to_group(progress.rows, is_stopped or has_ended)
             if has_ended:
                 progress.judge_end(self._connected())

@@ -18,6 +18,7 @@ from .. import (
     errors,
     resolve_properties,
 )
+from .._native import lib
 from ._failures import Doubt
 from ._marks import Identity, identity_of
 from ._tables import Place
@@ -71,14 +72,18 @@ class Source:
         """auto.offset.reset chooses only the first start.  Afterwards, "latest" would skip
         records that are still there."""
         stops = self._settings.get("auto.offset.reset", "").lower() in ("none", "error")
-        timeout_ms = self._settings["default.api.timeout.ms"]
         return {
             **({} if self._has_chosen_merging() else {"batch.merge.records": MERGED_RECORDS}),
             **self._properties,
             "auto.offset.reset": "none" if stops else "nearest",
             "commit.manual": True,
-            "default.api.timeout.ms": GROUP_TIMEOUT_MS if timeout_ms == "60000" else timeout_ms,
         }
+
+    def shorten_calls(self, consumer: Consumer) -> None:
+        """This does not change when the run gives up."""
+        if self._settings["default.api.timeout.ms"] == "60000":
+            with consumer._use() as handle:
+                lib.krc_swap_timeout(handle, GROUP_TIMEOUT_MS)
 
     def _has_chosen_merging(self) -> bool:
         """A file's 0 looks like the default."""

@@ -1,9 +1,10 @@
 """Gives a partition its first row."""
 
+import contextlib
 import time
 from collections.abc import Mapping
 
-from .. import EARLIEST, STORED, Checkpoint, Consumer
+from .. import EARLIEST, STORED, Checkpoint, Consumer, errors
 from ._failures import log
 from ._group import Offsets
 from ._retries import names_of
@@ -30,14 +31,15 @@ class Starts:
         if not self._is_member:
             self._late_topics.add(topic)
 
-    def those_due(self, places: list[Place], has_others: bool) -> list[Place]:
-        """Takes the partitions that are not placed, and leaves out the topics that must wait."""
+    def those_due(self, places: list[Place], is_busy: bool) -> list[Place]:
+        """Takes the partitions that are not placed, and leaves out the topics that must wait.
+        `is_busy`: the run needs the time between two attempts for its polls."""
         topics, now = {topic for topic, _ in places}, time.monotonic()
         self._chosen = {place: at for place, at in self._chosen.items() if place[0] in topics}
         self._retry_at = {
             topic: at
             for topic, at in self._retry_at.items()
-            if topic in topics and has_others and now < at
+            if topic in topics and is_busy and now < at
         }
         return [place for place in places if place[0] not in self._retry_at]
 
@@ -87,6 +89,7 @@ class Starts:
             scout.poll(LEADER_SECONDS)
         for place in places:
             if scout.ended or scout.position(*place).position is not None:
-                self._chosen[place] = scout.checkpoint(*place)
+                with contextlib.suppress(errors.StateError):  # the scout has given up on its leader
+                    self._chosen[place] = scout.checkpoint(*place)
         for place in places:
             scout.unassign(*place)

@@ -45,8 +45,7 @@ START_TEST(a_coordinator_of_another_cluster)
     ck_assert_int_eq(committed(0), -1);
     check_says(error.message, "is cluster \"world\"");
     check_says(error.message, "to cluster \"elsewhere\"");
-    if (is_tool)
-        await_note(KRC_KIND_OTHER_CLUSTER);
+    ck_assert_int_eq(krc_error_level(&error), KRC_LEVEL_FATAL);
 }
 END_TEST
 
@@ -64,6 +63,7 @@ START_TEST(no_record_is_read_from_another_cluster)
     ck_assert_int_eq(krc_poll(handle, SOON_MS, &batch), KRC_E_MISMATCH);
     ck_assert_int_eq(krc_last_error(handle)->kind, KRC_KIND_OTHER_CLUSTER);
     ck_assert(!was_noted(KRC_KIND_OTHER_CLUSTER));
+    ck_assert(krc_ended(handle));
 }
 END_TEST
 

@@ -291,7 +291,7 @@ END_TEST
 
 /* ---- A second subscription ---- */
 
-START_TEST(subscribing_again_to_a_topic_that_has_ended_is_reported)
+START_TEST(subscribing_again_continues_a_topic_that_has_ended)
 {
     enum { AGAIN, NOT_ENDED, ANOTHER_TOPIC, UNASSIGNED };
     subscribe(KRC_EARLIEST, _i == NOT_ENDED ? KRC_NO_END : KRC_PRESENT_END);
@@ -302,11 +302,8 @@ START_TEST(subscribing_again_to_a_topic_that_has_ended_is_reported)
     OK(krc_subscribe(handle, _i == ANOTHER_TOPIC ? "u" : "t", KRC_EARLIEST, KRC_NO_END, &error));
     for (int i = 0; i < 3; i++)
         poll_once();
-    ck_assert_int_eq(krc_ended(handle), _i == AGAIN);
-    if (_i == AGAIN)
-        expect_one_line("subscribing again has no effect on t-0");
-    else
-        expect_silence();
+    ck_assert(!krc_ended(handle));
+    expect_silence();
 }
 END_TEST
 
@@ -334,7 +331,7 @@ int main(void)
     tcase_add_test(tc, it_is_also_warned_while_it_runs);
     tcase_add_loop_test(tc, members_that_commit_in_any_way_are_not_warned, 0, 7);
     tcase_add_loop_test(tc, a_late_first_poll_is_reported, 0, 7);
-    tcase_add_loop_test(tc, subscribing_again_to_a_topic_that_has_ended_is_reported, 0, 4);
+    tcase_add_loop_test(tc, subscribing_again_continues_a_topic_that_has_ended, 0, 4);
     tcase_add_test(tc, a_poll_reports_an_unused_interval);
     return end_tests("consumer/slips", tc);
 }

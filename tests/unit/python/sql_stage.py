@@ -274,6 +274,7 @@ class Stage:
         patch(_consumer, "open_stack", lambda connect: connect())
         patch(_consumer, "open_async_stack", lambda connect, wait: wait(connect))
         patch(_source, "Consumer", lambda given, **_: Scout(self, given))
+        patch(_source.Source, "shorten_calls", lambda *_: None)
         patch(_watchdog.Watchdog, "__enter__", lambda _: None)
         for module in _bad_records, _group, _run, _start:
             patch(module, "time", SimpleNamespace(monotonic=lambda: self.now, sleep=self.sleep))

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "consumer/source/matching.h"
 #include "kafka/cluster/cluster.h"
 #include "replay/job.h"
 #include "replay/group/predecessor.h"
@@ -196,11 +197,65 @@ void krc_job_release_leaving(struct krc_replay_job *job)
 
 /* ---- Following the group --------------------------------------------------------------------- */
 
-int krc_job_join_group(struct krc_replay_job *job, krc_error *error)
+/* Returns 1 if the cluster has a topic that the pattern matches. */
+static int has_match(const struct krc_client *client, const char *text, krc_error *error)
+{
+    const struct krc_metadata *metadata = &client->cluster.metadata;
+    krc_pattern *pattern;
+    KRC_TRY(krc_pattern_new(&pattern, text, error));
+    int rc = 0;
+    for (size_t i = 0; rc == 0 && i < metadata->count; i++)
+        if (!krc_is_absent(metadata->list[i], -1))
+            rc = krc_topic_match(client->config, text, pattern, metadata->list[i]->name, error);
+    krc_pattern_free(pattern);
+    return rc;
+}
+
+/* Returns 1 if the member subscribes to this name or pattern.  As without a group, a run with an end
+ * does not wait for a topic to be created. */
+static int is_available(struct krc_replay_job *job, const char *text, krc_error *error)
+{
+    if (job->run->options->follow)
+        return 1;
+    if (text[0] != '^') {
+        struct krc_topic *topic =
+            krc_topic_find(&job->client->cluster.metadata, krc_bytes_of(text));
+        krc_doubt_named(&job->ending, topic, -1);
+        return !krc_is_absent(topic, -1);
+    }
+    int rc = has_match(job->client, text, error);
+    if (rc == 0)
+        krc_run_fail(
+            job->run,
+            krc_fail(error, KRC_E_NOT_FOUND, "the cluster has no topics that match \"%s\"", text),
+            error);
+    return rc;
+}
+
+/* Returns 0 if there is nothing to subscribe to. */
+static int join_available(struct krc_replay_job *job, krc_error *error)
 {
     const krc_replay_options *options = job->run->options;
+    const char **topics = calloc(options->topic_count + 1, sizeof *topics);
+    size_t count = 0;
+    int rc = topics == NULL ? krc_fail_nomem(error, options->topic_count) : KRC_OK;
+    for (size_t i = 0; rc >= 0 && i < options->topic_count; i++)
+        if ((rc = is_available(job, options->topics[i], error)) > 0)
+            topics[count++] = options->topics[i];
+    if (rc >= 0 && count > 0)
+        rc = krc_client_join(job->client, topics, count, error);
+    free(topics);
+    return rc < 0 ? rc : count > 0;
+}
+
+int krc_job_join_group(struct krc_replay_job *job, krc_error *error)
+{
     struct krc_client *client = job->client;
-    KRC_TRY(krc_client_join(client, options->topics, options->topic_count, error));
+    int has_joined = join_available(job, error);
+    if (has_joined <= 0) {
+        krc_run_end(job->run);
+        return has_joined;
+    }
     if (client->config->heartbeat_thread != KRC_THREAD_NO)
         KRC_TRY(krc_keeper_start(&client->keeper, &client->cluster, client->loop, error));
     krc_client_hold(client);
@@ -223,11 +278,24 @@ int krc_job_follow_group(struct krc_replay_job *job, krc_error *error)
 
 bool krc_job_has_read_all(const struct krc_replay_job *job)
 {
+    struct krc_membership *member = job->client->cluster.member;
+    if (job->run->options->follow)
+        return false;
+    bool is_followed = job->count == 0 && job->retake_ms == 0 && krc_member_is_stable(member) &&
+                       member->owned_count == member->assigned_count &&
+                       member->changes == job->seen_member_changes &&
+                       !krc_member_checks_unassigned(member);
+    return krc_member_has_final_assignment(member, is_followed);
+}
+
+void krc_job_doubt_unassigned(struct krc_replay_job *job)
+{
     const struct krc_membership *member = job->client->cluster.member;
-    return !job->run->options->follow && job->count == 0 && job->retake_ms == 0 &&
-           member->owned_count > 0 && member->owned_count == member->assigned_count &&
-           member->state == KRC_MEMBER_STABLE && member->changes == job->seen_member_changes &&
-           !krc_member_checks_unassigned(member);
+    for (size_t i = 0; i < member->topic_count; i++) {
+        struct krc_topic *topic = krc_topic_find(member->metadata, krc_bytes_of(member->topics[i]));
+        if (krc_index_find(&job->assigned_topics, topic->number) == NULL)
+            krc_doubt_unassigned(&job->ending, topic);
+    }
 }
 
 void krc_job_leave_group(struct krc_replay_job *job)

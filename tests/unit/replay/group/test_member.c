@@ -515,8 +515,9 @@ BOTH(a_missing_topic_beside_a_pattern)
     static const char *const topics[] = {"^t", "missing"};
     joined.options.topics = topics;
     joined.options.topic_count = 2;
-    ck_assert_int_eq(joined_replay(), KRC_E_NOT_FOUND);
-    check_says(joined.error.message, "no topic \"missing\"");
+    ck_assert_int_eq(joined_replay(), KRC_E_INCOMPLETE);
+    check_says(joined.error.message, "missing: the topic was not read");
+    joined_expect_file("t-0.00000000000000000000.jsonl", 0, JOINED_RECORDS);
     (void)is_classic;
 }
 
