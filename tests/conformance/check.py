@@ -104,10 +104,10 @@ def play_all(world, plan):
                 scene.cancel()
 
 
-def selection_of(some, cells):
-    """A short selection that matches only these of the cells."""
-    wanted = {cell.way for cell in some}
-    others, parts = [cell.way for cell in cells if cell.way not in wanted], []
+def selection_of(row, cells):
+    """A short selection that matches only these cells of the row."""
+    wanted = {cell.way for cell in cells}
+    others, parts = [way for way in WAYS if row.applies_to(way) and way not in wanted], []
     while wanted:
         words = list(min(wanted, key=WAYS.index).words)
         for word in words[::-1]:
@@ -128,7 +128,7 @@ def report(row, cells):
     failed = sum(map(len, failures.values()))
     print(f"{'FAILED' if failed else 'passed'} {row.name}: {len(cells)} cells, {failed} failed")
     for alike in failures.values():
-        print(f"  {len(alike)} of them, WAYS='{selection_of(alike, cells)}':")
+        print(f"  {len(alike)} of them, WAYS='{selection_of(row, alike)}':")
         print(textwrap.indent(alike[0].failure.rstrip(), "      "))
     sys.stdout.flush()
     return failed

@@ -318,7 +318,8 @@ ROWS = [
 
     Row("pattern-matches-nothing", "A run fails if its only pattern matches nothing.",
         Run(FAILED, "", topics="^a|b", timeout=8)
-        .but("read -command, sql", CONSUMERS_WAIT, status=INCOMPLETE)),
+        .but("read -command, sql", CONSUMERS_WAIT, status=INCOMPLETE)
+        .but("read member", "a consumer that catches up gets a note", status=OK, says="matches")),
 
     Row("topic-missing", "A run fails if its only topic does not exist.",
         Run(FAILED, "", timeout=8).but("read -command, sql", CONSUMERS_WAIT, status=INCOMPLETE),
@@ -355,7 +356,8 @@ ROWS = [
     Row("deleted-while-joining", "A member notices that, too, if it happens while it joins.",
         Only("member", "only a member joins"), Create("a"), Create("b"), Write("a0:0-9 b0:0-4"),
         Run(INCOMPLETE, "a0:0-9", topics="a b", timeout=8,
-            meanwhile=[Before("JoinGroup"), Delete("b")])),
+            meanwhile=[Before("JoinGroup"), Delete("b")])
+        .but("backup", "it looks its topics up again, and may find one missing", status=ANY_ERROR)),
 
     Row("deleted-while-following", "A follower keeps the records of a topic that is deleted.",
         Create("a"), Create("b"), Write("a0:0-9 b0:0-4"),
@@ -420,7 +422,9 @@ ROWS = [
 
     Row("leader-gone", "If a partition has no leader, the run reads the others, and fails.",
         StartSecondBroker(), Create(leaders=(1, 2)), Write("a0:0-9 a1:0-4"), StopSecondBroker(),
-        Run(INCOMPLETE, "a0:0-9", timeout=5).but("backup", BACKUP_FAILS, status=FAILED),
+        Run(INCOMPLETE, "a0:0-9", timeout=5)
+        .but("backup", BACKUP_FAILS, status=FAILED)
+        .but("sql", "it stores the first start of a whole topic, or none", records=""),
         StartSecondBroker(),
         Run(OK, "a0:0-9 a1:0-4"),
         on_spare=True),

@@ -195,7 +195,8 @@ class Cluster:
         settings = {"group.id": group, "client.id": "a", "heartbeat.interval.ms": 300}
         settings |= {"partition.assignment.strategy": "range", "enable.auto.commit": False}
         consumer, is_over = Consumer(self.settings | settings), threading.Event()
-        consumer.subscribe([topic])
+        is_assigned = threading.Event()
+        consumer.subscribe([topic], on_assign=lambda *_: is_assigned.set())
 
         def serve():
             while not is_over.is_set():
@@ -204,7 +205,7 @@ class Cluster:
 
         (thread := threading.Thread(target=serve)).start()
         try:
-            yield eventually("an assignment", consumer.assignment)
+            yield eventually("an assignment", is_assigned.is_set)
         finally:
             is_over.set()
             thread.join()
