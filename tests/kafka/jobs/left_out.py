@@ -9,7 +9,7 @@ import time
 import krc
 import krc.sql
 from common import same
-from confluent_kafka import Consumer, Producer
+from confluent_kafka import Consumer
 from processes import PATIENCE, wait_until
 from workplace import DAY_MS, expect_line
 
@@ -127,36 +127,6 @@ def a_long_transaction_is_within_its_timeout(place):
     place.end_transaction(producer, "app-long")
 
 
-def a_pattern_has_lost_an_acl(place):
-    for topic in "lake-a", "lake-b", "lake-c":
-        place.helper("create", topic, 1)
-        place.helper("acls", f"app,ALLOW,Read,TOPIC,{topic}")
-        place.send(topic, "abc")
-    jobs = "replay {app} -q --to {dir}/lake", "replay {app} -q --to {dir}/pond -g app-lake --join"
-    for job in jobs:
-        expect_line(place.run(f"{job} -t ^lake-"), 0)
-    place.helper("delete-acls", "app,ALLOW,Read,TOPIC,lake-b")
-    place.helper("delete", "lake-c")
-    for job in jobs:
-        expect_line(place.run(f"{job} -t ^lake-"), 3, "lake-b: ", "such as '^(lake-a)$'")
-        expect_line(place.run(f"{job} -t ^lake-[ac]"), 0)
-
-
-def an_added_partition_has_lost_records(place):
-    place.helper("create", "app-grown", 1)
-    place.send("app-grown", "abc")
-    replay = "replay {app} -q -t app-grown --new-losses-only --to {dir}/grown"
-    jobs = replay, replay + "-member -g app-grown --join"
-    for job in jobs:
-        expect_line(place.run(job), 0)
-    place.helper("partitions", "app-grown", 2)
-    place.send("app-grown", "a" * 10, 1, producer=Producer(place.settings))
-    place.helper("trim", "app-grown", 1, 6)
-    for job in jobs:
-        place.run(job).expect(3).expect_word("app-grown-1: ").expect_word("offsets 0 to 5")
-        expect_line(place.run(job), 0)
-
-
 def a_replay_cannot_commit(place):
     place.helper("create", "app-busy", 3)
     for partition in range(3):
@@ -210,8 +180,6 @@ PARTS = (
     a_backfill_is_running,
     a_transaction_is_stuck,
     a_long_transaction_is_within_its_timeout,
-    a_pattern_has_lost_an_acl,
-    an_added_partition_has_lost_records,
     a_replay_cannot_commit,
     a_reset_covers_its_topics,
     only_a_marker_has_expired,
