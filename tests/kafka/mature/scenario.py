@@ -103,7 +103,8 @@ class Operator:
         plan = self.rows(guide.PLAN, 3)
         same("whether records are missing", may_lack, any(row["incomplete"] for row in plan))
         self.type_in(guide.MOVE, 3).expect_word("would read the whole copy in old.purged")
-        for group in {row["group"] for row in plan if row["incomplete"]}:
+        staying = [row for row in plan if row["incomplete"] or row["verdict"] == "not found"]
+        for group in {row["group"] for row in staying}:
             self.type_in(guide.MOVE.replace("--all-groups", f"-g {group} --force"), 3)
         for row in plan:
             if "the log end is right" in row["evidence"]:
