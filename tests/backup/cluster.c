@@ -16,6 +16,7 @@ enum { ONGOING_MAX = 16, BATCH_RECORDS_MAX = 64 };
 
 static void (*tell_ports)(enum krc_api_name api, void *response);
 static struct krc_listed_transaction ongoing[ONGOING_MAX];
+static struct krc_described_transaction described;
 static int ongoing_count, responses;
 static int64_t fetched_bytes;
 static bool is_metadata_useless;
@@ -42,6 +43,21 @@ static void count_fetched(const struct krc_fetch_response *r)
             fetched_bytes += (int64_t)r->topics[t].partitions[p].records.len;
 }
 
+/* The first ongoing transaction includes partition 0 of the first topic. */
+static void describe_ongoing(struct krc_describe_transactions_response *r)
+{
+    static int32_t partition;
+    static struct krc_described_transaction_topic topic;
+    topic = (struct krc_described_transaction_topic){build_text(world.topics->name), &partition, 1};
+    described.transactional_id = ongoing->transactional_id;
+    described.state = ongoing->state;
+    described.producer_id = ongoing->producer_id;
+    described.topics = &topic;
+    described.topic_count = 1;
+    *r = (struct krc_describe_transactions_response){.transactions = &described,
+                                                     .transaction_count = 1};
+}
+
 static void edit_response(enum krc_api_name api, void *response)
 {
     tell_ports(api, response);
@@ -49,6 +65,8 @@ static void edit_response(enum krc_api_name api, void *response)
         *(struct krc_list_transactions_response *)response =
             (struct krc_list_transactions_response){.transactions = ongoing,
                                                     .transaction_count = ongoing_count};
+    if (api == KRC_API_DESCRIBE_TRANSACTIONS && described.timeout_ms > 0 && ongoing_count > 0)
+        describe_ongoing(response);
     if (api == KRC_API_FETCH)
         count_fetched(response);
     if (api == KRC_API_METADATA && world.denies_cluster && world.cluster_id != NULL &&
@@ -334,6 +352,12 @@ static void list_ongoing(void)
             (struct krc_listed_transaction){build_text("x"), number(), build_text("Ongoing")};
 }
 
+static void time_ongoing(void)
+{
+    described.start_time_ms = number();
+    described.timeout_ms = (int32_t)number();
+}
+
 static void trim(void)
 {
     struct world_partition *p = partition();
@@ -453,6 +477,7 @@ static void obey(char *line)
                  {"drop", drop},
                  {"commit", commit},
                  {"ongoing", list_ongoing},
+                 {"time-ongoing", time_ongoing},
                  {"trap", set_trap},
                  {"count", count},
                  {"creations", count_creations},

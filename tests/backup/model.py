@@ -9,6 +9,7 @@ The lines of cluster.c, in which PLACE is a topic and a partition:
     produce PLACE PRODUCER TIME KEY VALUE...   mark PLACE PRODUCER 0|1 (abort or commit)
     load PLACE SEGMENT-FILE END    unload PLACE TIMES (of __consumer_offsets)    deny-probes
     ongoing PRODUCER... (those that the coordinators list)    no-coordinators    unmark PLACE
+    time-ongoing START TIMEOUT (what the coordinator says of the first one, in milliseconds)
     trim PLACE START    truncate PLACE END    drop PLACE OFFSET (a batch)
     commit PLACE OFFSET [METADATA]    stamp PLACE TIME (a marker with the broker's time)
     roll-back PLACE END LEADER-EPOCH    restore-mark PLACE [TEXT]
