@@ -330,8 +330,6 @@ static const struct cmd_flag flags[] = {
      .set = cmd_set_true, AT(options.new_history)},
     {0, "new-losses-only", NULL, "exit with 3 only for losses that no earlier run has reported",
      .set = cmd_set_property, AT(source.config), .property = "replay.new.losses.only"},
-    {0, "new-schema", NULL, "continue although a schema file of --decode has changed",
-     .set = cmd_set_property, AT(source.config), .property = "replay.new.schema"},
     {0, "with-groups", NULL,
      "also save the topics' settings, all groups' offsets and restore points, for krc restore "
      "(--format segment)",

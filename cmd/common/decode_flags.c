@@ -68,6 +68,6 @@ const struct cmd_flag cmd_decode_flags[] = {
      "continue although a schema file has changed, or the registry has another schema for a stored "
      "id",
      .set = cmd_set_property, .at = offsetof(struct cmd_source, config),
-     .property = "replay.new.schema", .only_in = "read"},
+     .property = "replay.new.schema"},
     {0},
 };

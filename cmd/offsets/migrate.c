@@ -145,8 +145,9 @@ static const struct cmd_flag flags[] = {
      "commit the offsets that were found; the target group must have no members",
      .set = cmd_set_true, AT(execute)},
     {0, "dry-run", NULL, "change nothing (the default)", .set = cmd_set_true, AT(dry_run)},
-    {0, "force", NULL, "rewind the target group even if it is ahead", .set = cmd_set_true,
-     AT(force)},
+    {0, "force", NULL,
+     "rewind a target group that is ahead, and move a group that could miss records or offsets",
+     .set = cmd_set_true, AT(force)},
     {0, "drop-metadata", NULL, "commit the offsets without their metadata", .set = cmd_set_true,
      AT(drops_metadata)},
     {0, "report", "FILE",
@@ -339,7 +340,7 @@ static const struct cmd_note notes[] = {
                  "                and no unread record is known to be skipped or missing\n"
                  "  by timestamp  a safe offset, at which some records may repeat; the evidence\n"
                  "                says why it is not exact, and what is skipped or missing\n"
-                 "  not found     nothing is changed; this also happens if samples show that\n"
+                 "  not found     the group is not moved; this also happens if samples show that\n"
                  "                the target sends the same keys to other partitions than\n"
                  "                the source does, or if a log cannot be read\n"
                  "  same          the target has the same offsets as the source\n"},
