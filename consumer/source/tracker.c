@@ -18,7 +18,8 @@ KRC_COLD void krc_tracker_open(struct krc_tracker *tracker, struct krc_topic_par
                                     .config = source->config,
                                     .on_event = on_event,
                                     .arg = arg,
-                                    .reported_end = -1};
+                                    .reported_end = -1,
+                                    .earliest = -1};
     krc_offsets_init(&tracker->offsets);
 }
 
@@ -138,7 +139,7 @@ KRC_COLD static void note_lost(struct krc_tracker *t)
 KRC_COLD static void follow_reset(struct krc_tracker *t, const struct krc_commit_position *before)
 {
     t->left = *before;
-    t->reported_end = -1;
+    t->reported_end = t->earliest = -1;
     note_lost(t);
     krc_tracker_report_reset(t, &t->todo);
     if (t->source->ops->reset != NULL)
@@ -249,6 +250,33 @@ static int64_t keep_earlier_target(struct krc_tracker *t, int64_t found)
                                                            : found;
 }
 
+/*
+ * Whether the position is only the result of looking up the log start, and no fetch has confirmed it.
+ * Records that retention deletes in between are no more lost than those before the lookup.
+ */
+static bool awaits_first_fetch(const struct krc_tracker *t)
+{
+    return t->offsets.position == t->earliest && t->offsets.committed < 0 && t->reported_end < 0;
+}
+
+KRC_COLD static struct krc_offset_event event_for_range(struct krc_tracker *t, int64_t log_start,
+                                                        int64_t log_end)
+{
+    if (t->offsets.position >= log_start || !awaits_first_fetch(t))
+        return krc_offset_event_for_range(&t->offsets, policy_of(t), log_start, log_end);
+    if (t->source->ops->reset != NULL)
+        t->source->ops->reset(t->source);
+    t->earliest = log_start;
+    return (struct krc_offset_event){KRC_ON_ASSIGN_OFFSET, .offset = log_start, .epoch = -1};
+}
+
+KRC_COLD static struct krc_offset_event event_for_located(struct krc_tracker *t, int64_t found)
+{
+    bool is_start = t->todo.ask == KRC_ASK_START && t->offsets.cause == KRC_CAUSE_NONE;
+    t->earliest = is_start && !t->is_new ? found : -1;
+    return (struct krc_offset_event){KRC_ON_LOCATED, .offset = keep_earlier_target(t, found)};
+}
+
 /* Asks the source the state machine's open question.  Sets `*event` if it returns KRC_ANSWERED. */
 KRC_COLD static int ask_source(struct krc_tracker *t, struct krc_offset_event *event,
                                krc_error *error)
@@ -271,12 +299,11 @@ KRC_COLD static int ask_source(struct krc_tracker *t, struct krc_offset_event *e
         return rc;
     case KRC_ASK_RANGE:
         if ((rc = s->ops->range(s, o->position, &offset, &end, error)) > 0)
-            *event = krc_offset_event_for_range(o, policy_of(t), offset, end);
+            *event = event_for_range(t, offset, end);
         return rc;
     default: /* the log's start, its end, or a time */
         if ((rc = s->ops->where(s, t->todo.ask, time_ms, &offset, error)) > 0)
-            *event =
-                (struct krc_offset_event){KRC_ON_LOCATED, .offset = keep_earlier_target(t, offset)};
+            *event = event_for_located(t, offset);
         return rc;
     }
 }
@@ -473,7 +500,7 @@ KRC_COLD int krc_tracker_assign(struct krc_tracker *t, int64_t start,
     t->place->topic_id = t->source->topic_id;
     t->stored = stored == NULL ? (struct krc_start){0} : *stored;
     t->earlier_reset.history = 0;
-    t->reported_end = -1;
+    t->reported_end = t->earliest = -1;
     if (t->source->ops->moved != NULL)
         t->source->ops->moved(t->source);
     return step(t, event, error);

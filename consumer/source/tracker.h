@@ -68,6 +68,7 @@ struct krc_tracker {
     struct krc_offset_event item_event;
     struct krc_commit_position left; /* the position before the last offset reset */
     int64_t reported_end;            /* the offset of the last CAUGHT_UP event; -1: none */
+    int64_t earliest; /* the log start offset, if reading has started there; else -1 */
     /* The offsets that the last reset has reported as lost, except any that are available again. */
     int64_t lost_from, lost_to;
 };
