@@ -83,6 +83,11 @@
       "count as compacted, but a segment that the broker has lost looks the same.", \
       "Grant DescribeConfigs on the topic. If you know whether it is compacted, set log.gaps to " \
       "compacted or lost instead.") \
+    X(START_UNPROVEN, "start-unproven", UNPROVEN, KIND(START_UNPROVEN), \
+      "Most of a topic's partitions have lost their first records, and begin after the start of a " \
+      "time range, or after the time of a reset. krc may not read the topic's retention, so it " \
+      "cannot tell whether the deleted records were from that time on.", \
+      "Grant DescribeConfigs on the topic. Read the range from an archive, if there is one.") \
     \
     X(OFFSETS_LOST, "offsets-lost", INCOMPLETE, EVENT(LOST), \
       "Records were deleted before krc could read them, usually by retention. A gap also counts " \

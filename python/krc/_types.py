@@ -117,6 +117,7 @@ class Kind(enum.Enum):
     NOT_AS_ASKED = 40
     END_INCOMPLETE = 41
     FIELDS_DROPPED = 42
+    START_UNPROVEN = 43
 
 
 @dataclass(frozen=True)

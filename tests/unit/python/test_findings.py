@@ -253,6 +253,17 @@ def gap_unproven(s):
     return Job("jsonl", "t", s.out, s.cluster("hidden-gap"))
 
 
+@row(0)
+def start_unproven(s):
+    brokers = s.stack.enter_context(Scripted(BUILD / "tests/backup/cluster"))
+    brokers.tell("create t 1")
+    brokers.tell("deny DescribeConfigs t")
+    for later_ms in 0, 5:
+        brokers.tell("produce t 0 0", TIME + later_ms, "k v")
+    brokers.tell("trim t 0 1")
+    return Job("moment", "t", TIME, {"bootstrap.servers": brokers.address})
+
+
 # ---- Evidence
 
 

@@ -6,6 +6,7 @@
 #ifndef KRC_ADMIN_GROUPS_PLAN_H
 #define KRC_ADMIN_GROUPS_PLAN_H
 
+#include "admin/settings/deleted_start.h"
 #include "admin/groups/offsets_api.h"
 
 /* A planned change of one offset.  Applying it commits `new_offset`, or deletes the committed
@@ -19,7 +20,9 @@ struct krc_planned {
     struct krc_uuid offset_id;
     /* The topic id of the log that the change was planned for; all zero: unknown. */
     struct krc_uuid topic_id;
-    bool lacks_start; /* of a reset to a time: retention has deleted records from that time on */
+    /* For a reset to a time: whether records from that time on were deleted, and how to report it. */
+    enum krc_start_doubt doubt;
+    enum krc_kind doubt_kind;
 };
 
 /* The callbacks that distinguish one kind of plan, such as a reset or a migration.  Each may be

@@ -65,12 +65,17 @@ static void report_deleted(const krc_plan *plan, krc_findings *findings)
                 "%s-%d: group %s gets the log start %lld instead of offset %lld, because the "
                 "records between them were deleted; read those from an archive, if there is one",
                 c->topic, (int)c->partition, c->group, (long long)c->new_offset, (long long)wanted);
-        if (plan->list[i].lacks_start)
-            krc_tell(findings, KRC_FOUND_WINDOW_UNPROVEN,
-                     KRC_IN_OFFSETS(c->topic, c->partition, -1, c->new_offset, .group = c->group),
-                     "%s-%d: group %s gets offset %lld, but earlier records were deleted, and some "
-                     "may be from after that time; read those from an archive, if there is one",
-                     c->topic, (int)c->partition, c->group, (long long)c->new_offset);
+        const struct krc_planned *p = &plan->list[i];
+        if (p->doubt == KRC_DOUBT_NONE)
+            continue;
+        const struct krc_event note = krc_note_event(p->doubt_kind, c->topic, "");
+        krc_tell(findings, krc_found_of_event(&note),
+                 KRC_IN_OFFSETS(c->topic, c->partition, -1, c->new_offset, .group = c->group),
+                 "%s-%d: group %s gets offset %lld, but earlier records were deleted, and some "
+                 "may be from after that time; %s",
+                 c->topic, (int)c->partition, c->group, (long long)c->new_offset,
+                 p->doubt == KRC_DOUBT_FOUNDED ? "read those from an archive, if there is one"
+                                               : KRC_RETENTION_ADVICE);
     }
 }
 
@@ -258,8 +263,11 @@ static int find_deleted_starts(const struct resetting *r, krc *logs, krc_plan *p
                 (struct krc_window_start){topic, c->partition, r->value, c->new_offset, .owner = p};
     }
     int found = krc_check_deleted_starts(logs->client, starts, count, ignore_note, NULL, r->error);
-    for (int i = 0; i < found; i++)
-        ((struct krc_planned *)starts[i].owner)->lacks_start = starts[i].retention.is_known;
+    for (int i = 0; i < found; i++) {
+        struct krc_planned *p = starts[i].owner;
+        p->doubt = starts[i].doubt;
+        p->doubt_kind = krc_kind_of_doubt(logs->config, p->doubt);
+    }
     free(starts);
     return found < 0 ? found : KRC_OK;
 }

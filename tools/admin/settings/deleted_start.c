@@ -57,7 +57,15 @@ static bool add_to_sample(const struct krc_partition_query *query,
 typedef bool start_proof_fn(struct krc_window_start *start,
                             const struct krc_partition_query *found);
 
-/* Sends this query for each partition.  Drops those that it proves sound, or that do not respond. */
+static void swap_starts(struct krc_window_start *a, struct krc_window_start *b)
+{
+    const struct krc_window_start kept = *a;
+    *a = *b;
+    *b = kept;
+}
+
+/* Sends this query for each partition.  Drops those that it proves sound, or that do not respond, by
+ * moving them behind the others. */
 static int drop_proven(struct start_check *c, struct krc_partition_query query,
                        start_proof_fn *proves)
 {
@@ -80,7 +88,7 @@ static int drop_proven(struct start_check *c, struct krc_partition_query query,
         while (rc >= 0 && q->state != KRC_QUERY_DONE)
             rc = krc_client_wait(c->client, deadline_ms, "the brokers did not answer", &c->failure);
         if (q->state == KRC_QUERY_DONE && q->rc >= 0 && !proves(&c->starts[i], q))
-            c->starts[kept++] = c->starts[i];
+            swap_starts(&c->starts[kept++], &c->starts[i]);
         else if (rc >= 0 && q->rc < 0)
             krc_query_explain(q, &c->failure);
         krc_query_drop(q);
@@ -162,11 +170,8 @@ static int drop_small_logs(struct start_check *c)
 {
     size_t others = 0;
     for (struct krc_window_start *s = c->starts; s < c->starts + c->count; s++)
-        if (judge_deleted(s, (struct krc_later_bytes){0, 0}) != KRC_OVERDUE_NO) {
-            const struct krc_window_start other = *s;
-            *s = c->starts[others];
-            c->starts[others++] = other;
-        }
+        if (judge_deleted(s, (struct krc_later_bytes){0, 0}) != KRC_OVERDUE_NO)
+            swap_starts(s, &c->starts[others++]);
     c->starts += others;
     c->count -= others;
     int rc = drop_proven(c, (struct krc_partition_query){.type = KRC_QUERY_RECORDS},
@@ -193,6 +198,97 @@ static int drop_sound_logs(struct start_check *c)
     return drop_small_logs(c);
 }
 
+/* ---- Topics whose retention is unknown ------------------------------------------------------- */
+
+static bool takes_log_start(struct krc_window_start *s, const struct krc_partition_query *earliest)
+{
+    s->log_start = earliest->offset;
+    return false;
+}
+
+static bool is_empty_log(struct krc_window_start *s, const struct krc_partition_query *end)
+{
+    return end->offset <= s->log_start;
+}
+
+static bool is_untrimmed_or_older(struct krc_window_start *s,
+                                  const struct krc_partition_query *first)
+{
+    return s->log_start <= 0 || has_older_record(s, first);
+}
+
+static int take_census(struct start_check *c)
+{
+    if (c->queries == NULL)
+        return krc_fail_nomem(&c->failure, c->count * sizeof *c->queries);
+    KRC_TRY(drop_proven(c, look_up(KRC_TIMESTAMP_EARLIEST), takes_log_start));
+    KRC_TRY(drop_proven(c, look_up(KRC_TIMESTAMP_LATEST), is_empty_log));
+    size_t non_empty = c->count;
+    KRC_TRY(drop_proven(c, look_up(0), is_untrimmed_or_older));
+    return 2 * c->count > non_empty;
+}
+
+/* Asks about all partitions of the topic, because the run or its job may read only some of them. */
+static int ask_all_partitions(struct start_check *outer, const struct krc_window_start *one)
+{
+    size_t count = (size_t)krc_topic_live_partitions(one->topic);
+    struct start_check c = {outer->client, calloc(count + 1, sizeof *c.starts), .count = count};
+    if (c.starts == NULL)
+        return krc_fail_nomem(&outer->failure, count * sizeof *c.starts);
+    c.queries = calloc(count + 1, sizeof *c.queries);
+    for (size_t i = 0; i < count; i++)
+        c.starts[i] = (struct krc_window_start){one->topic, (int32_t)i, .time_ms = one->time_ms};
+    int rc = take_census(&c);
+    free(c.starts);
+    free(c.queries);
+    return krc_return(rc, &c.failure, &outer->failure);
+}
+
+/* Returns 1 if most of the topic's non-empty partitions are trimmed, and begin after the window's start.
+ * The check has usually seen enough of them to tell without a further request. */
+static int are_most_trimmed(struct start_check *c, const struct krc_window_start *one,
+                            size_t checked)
+{
+    int64_t doubted = 0, sound = 0, unknown = krc_topic_live_partitions(one->topic);
+    for (const struct krc_window_start *s = c->starts; s < c->starts + checked; s++) {
+        bool is_doubted = s < c->starts + c->count;
+        if (s->topic != one->topic || (!is_doubted && s->offset <= s->log_start))
+            continue;
+        doubted += is_doubted && s->log_end > s->log_start;
+        sound += !is_doubted;
+        unknown--;
+    }
+    if (doubted == 0 || doubted + unknown <= sound)
+        return 0;
+    return doubted > sound + unknown ? 1 : ask_all_partitions(c, one);
+}
+
+static int grade_doubts(struct start_check *c, size_t checked)
+{
+    for (struct krc_window_start *s = c->starts; s < c->starts + c->count; s++) {
+        if (s->doubt != KRC_DOUBT_NONE)
+            continue;
+        int are_most = s->retention.is_known ? 0 : are_most_trimmed(c, s, checked);
+        KRC_TRY(are_most);
+        enum krc_start_doubt doubt = s->retention.is_known ? KRC_DOUBT_FOUNDED
+                                     : are_most            ? KRC_DOUBT_STRONG
+                                                           : KRC_DOUBT_SLIGHT;
+        for (struct krc_window_start *same = s; same < c->starts + c->count; same++)
+            if (same->topic == s->topic)
+                same->doubt = doubt;
+    }
+    return KRC_OK;
+}
+
+/* ---- The verdict ----------------------------------------------------------------------------- */
+
+enum krc_kind krc_kind_of_doubt(const krc_config *config, enum krc_start_doubt doubt)
+{
+    if (doubt == KRC_DOUBT_FOUNDED || config->is_strict)
+        return KRC_KIND_WINDOW_UNPROVEN;
+    return doubt == KRC_DOUBT_STRONG ? KRC_KIND_START_UNPROVEN : KRC_KIND_REMARK;
+}
+
 struct krc_event krc_deleted_start_note(enum krc_kind kind, const char *topic, int32_t partition,
                                         int64_t log_start, const char *advice)
 {
@@ -213,14 +309,14 @@ int krc_check_deleted_starts(struct krc_client *client, struct krc_window_start 
     struct start_check c = {client, starts, count, calloc(count + 1, sizeof *c.queries),
                             .topics = calloc(count + 1, sizeof *c.topics)};
     int rc = drop_sound_logs(&c);
+    if (rc >= 0)
+        rc = grade_doubts(&c, count);
     for (const struct krc_window_start *s = starts; rc >= 0 && s < starts + c.count; s++) {
-        bool is_known = s->retention.is_known;
         const struct krc_event note = krc_deleted_start_note(
-            is_known ? KRC_KIND_WINDOW_UNPROVEN : KRC_KIND_REMARK, s->topic->name, s->partition,
-            s->log_start,
-            is_known
+            krc_kind_of_doubt(client->config, s->doubt), s->topic->name, s->partition, s->log_start,
+            s->doubt == KRC_DOUBT_FOUNDED
                 ? "to get them, read the range from an archive into a new output"
-                : "to compare that time with the topic's retention, krc needs DescribeConfigs");
+                : KRC_RETENTION_ADVICE);
         report(arg, &note);
     }
     if (rc >= 0 && c.failure.code < 0) {
