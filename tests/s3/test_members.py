@@ -61,14 +61,14 @@ def test_the_group_follows_the_bucket(cluster, proxy, prefix):
     assert not has_no_lag(helper, "led", 1) and prefix.offsets() == []
     proxy.answer = proxy.forward
     krc(*member, "--recover")
-    assert prefix.offsets() == list(range(50))
+    assert prefix.offsets() == list(range(30, 50))
     run = start(KRC, *member, "--follow")
     wait_until("the group's offset", lambda: has_no_lag(helper, "led", 1))
     krc(*member, "--recover")  # fences a member that still has the partition
     helper("fill", "led", 1, 50)
     wait_until("the member's return", lambda: has_no_lag(helper, "led", 1))
     run.terminate()
-    assert run.wait(60) == 0 and prefix.offsets() == list(range(100))
+    assert run.wait(60) == 0 and prefix.offsets() == list(range(30, 100))
 
 
 def unreliable(proxy, chance):

@@ -1,158 +1,160 @@
-/* Keeps the number of partitions that each topic had when a replay began. */
+/* Finds the number of partitions that each topic had when an output began. */
 #include "replay/added.h"
-
-#include <krc-bindings.h>
-#include <stdio.h>
-#include <stdlib.h>
 
 #include "base/bytes.h"
 #include "base/vec.h"
+#include "consumer/source/history.h"
 #include "output/policy.h"
-#include "scope/scope.h"
+#include "store_tables/snapshot.h"
 
-#define FIRST_COUNT_PREFIX "krc-first-partitions "
-#define UPPER_BOUND_SUFFIX " at most"
-
-struct krc_first_count {
-    int64_t present, listed; /* the partitions in the cluster, and in this run */
-    int64_t stored;          /* the highest partition in the output, plus 1 */
-    int64_t first;           /* 0: not known yet */
-    bool is_moving;          /* the start of this run moves with time */
-    bool is_upper_bound;     /* `first` was counted by a later run than the first one */
-    char metadata[56];
+/* What the run knows of a topic.  The run's mutex guards it. */
+struct krc_counted_topic {
+    int32_t present; /* its partitions when the run first saw it; 0: not seen yet */
+    bool has_offsets;
+    struct krc_first_count first; /* from the note of one of those offsets */
+    int32_t searched;             /* in a bucket: the partitions below this one have no count */
 };
 
-static struct krc_first_count *first_count_of(const struct krc_replay_run *run, const char *topic)
+/* A backup has anchors in place of notes, and its restore points know the partitions. */
+static bool counts_partitions(const struct krc_replay_run *run)
 {
-    const size_t *at = krc_partition_map_find(&run->first_counts.indexes, topic, 0);
-    return at != NULL ? &run->first_counts.list[*at] : NULL;
+    return run->client != NULL && !krc_policy_of(run->config)->keeps_anchors;
 }
 
-static bool has_moving_start(const struct krc_replay_run *run, const struct krc_replay_partition *p)
+/* The entry is valid until the next call. */
+static int find_counted(struct krc_replay_run *run, const char *topic,
+                        struct krc_counted_topic **counted, krc_error *error)
 {
-    return p->start == KRC_LATEST || krc_start_is_relative(&run->range) ||
-           (p->start == KRC_STORED && krc_config_skips_existing(run->config));
-}
-
-/* An output that starts at the beginning keeps the count too, because a later run may move its start. */
-static bool needs_count(const struct krc_replay_run *run, const struct krc_replay_partition *p)
-{
-    return has_moving_start(run, p) || (p->start < 0 && !krc_policy_of(run->config)->keeps_anchors);
-}
-
-static int add_first_count(struct krc_replay_run *run, const char *topic,
-                           struct krc_first_count count, krc_error *error)
-{
-    struct krc_first_counts *all = &run->first_counts;
-    KRC_TRY(KRC_GROW(all->list, all->count, error));
-    KRC_TRY(krc_partition_map_add(&all->indexes, topic, 0, all->count, error));
-    all->list[all->count++] = count;
-    return KRC_OK;
-}
-
-static int count_listed(struct krc_replay_run *run, const struct krc_replay_partition *p,
-                        krc_error *error)
-{
-    struct krc_first_count *c = first_count_of(run, p->topic);
-    const struct krc_topic *topic =
-        krc_topic_with_partition(&run->client->cluster.metadata, p->topic, p->partition);
-    if (c != NULL) {
-        c->listed++;
-        c->is_moving |= has_moving_start(run, p);
-    } else if (topic != NULL) {
-        const struct krc_first_count count = {topic->partition_count, .listed = 1,
-                                              .is_moving = has_moving_start(run, p)};
-        return add_first_count(run, p->topic, count, error);
+    struct krc_counted_topics *all = &run->counted;
+    const size_t *at = krc_partition_map_find(&all->indexes, topic, 0);
+    if (at == NULL) {
+        KRC_TRY(KRC_GROW(all->list, all->count, error));
+        KRC_TRY(krc_partition_map_add(&all->indexes, topic, 0, all->count, error));
+        all->list[all->count++] = (struct krc_counted_topic){0};
     }
+    *counted = &all->list[at != NULL ? *at : all->count - 1];
     return KRC_OK;
 }
 
-/* A member lists no partitions, because its group chooses them. */
-static int count_joined(struct krc_replay_run *run, krc_error *error)
+static void add_offset_count(struct krc_counted_topic *counted, struct krc_first_count first)
 {
-    const struct krc_metadata *metadata = &run->client->cluster.metadata;
-    for (size_t i = 0; i < metadata->count; i++) {
-        const struct krc_topic *topic = metadata->list[i];
-        if (topic->partition_count > 0)
-            KRC_TRY(add_first_count(run, topic->name,
-                                    (struct krc_first_count){.present = topic->partition_count},
-                                    error));
-    }
-    return KRC_OK;
+    counted->has_offsets = true;
+    if (counted->first.partitions == 0)
+        counted->first = first;
 }
 
-static int count_stored(void *run, const char *group, const char *topic, int32_t partition,
+/* ---- Before the jobs begin ------------------------------------------------------------------- */
+
+struct counting_walk {
+    struct krc_replay_run *run;
+    krc_error *error;
+};
+
+static int count_stored(void *arg, const char *group, const char *topic, int32_t partition,
                         const struct krc_stored *row)
 {
-    struct krc_first_count *c = first_count_of(run, topic);
-    (void)group;
-    if (c == NULL)
-        return 0;
-    c->stored = krc_greatest(c->stored, (int64_t)partition + 1);
-    if (c->first <= 0 && krc_has_prefix(row->metadata, FIRST_COUNT_PREFIX)) {
-        c->first = strtoll(row->metadata + strlen(FIRST_COUNT_PREFIX), NULL, 10);
-        c->is_upper_bound = strstr(row->metadata, UPPER_BOUND_SUFFIX) != NULL;
-    }
+    const struct counting_walk *walk = arg;
+    struct krc_counted_topic *counted;
+    (void)group, (void)partition;
+    KRC_TRY(find_counted(walk->run, topic, &counted, walk->error));
+    add_offset_count(counted, krc_range_note_of(row->metadata, row->offset).first);
     return 0;
 }
 
-/* A backup has anchors in place of the count, and needs whole partitions more than an exact start. */
-static void replace_missing_count(const struct krc_replay_run *run, struct krc_first_count *c)
+int krc_run_count_partitions(struct krc_replay_run *run, krc_error *error)
 {
-    bool is_backup = krc_policy_of(run->config)->keeps_anchors;
-    c->first = is_backup && c->stored > 0 && c->listed == c->present ? c->stored : c->present;
-    c->is_upper_bound = !is_backup && c->stored > 0;
+    struct krc_counted_topic *counted;
+    if (!counts_partitions(run))
+        return KRC_OK;
+    const struct krc_metadata *metadata = &run->client->cluster.metadata;
+    for (size_t i = 0; i < metadata->count; i++) {
+        KRC_TRY(find_counted(run, metadata->list[i]->name, &counted, error));
+        counted->present = metadata->list[i]->partition_count;
+    }
+    return krc_store_each(run->output.db, krc_store_group(run->config), count_stored,
+                          &(struct counting_walk){run, error}, error);
 }
 
-int krc_run_count_first_partitions(struct krc_replay_run *run, krc_error *error)
+/* ---- In a bucket ----------------------------------------------------------------------------- */
+
+/* Reads a partition's note without taking its journal over.  Returns 1 if it has an offset. */
+static int peek_at_journal(const struct krc_output *out, const char *topic, int32_t partition,
+                           struct krc_first_count *first, krc_error *error)
 {
-    const struct krc_first_counts *all = &run->first_counts;
-    for (size_t i = 0; run->client != NULL && i < run->options->partition_count; i++)
-        if (needs_count(run, &run->options->partitions[i]))
-            KRC_TRY(count_listed(run, &run->options->partitions[i], error));
-    if (run->options->join && !krc_policy_of(run->config)->keeps_anchors)
-        KRC_TRY(count_joined(run, error));
-    if (all->count == 0)
+    struct krc_commit_object commit = krc_no_commit(out->target.storage, topic, partition);
+    const char *group = krc_store_group(out->config);
+    struct krc_store *store = NULL;
+    struct krc_stored row;
+    char cluster_id[256];
+    int rc = krc_commit_read_newest(&commit, error);
+    if (rc >= 0)
+        rc = krc_store_open_in_memory(&store, out->path, error);
+    if (rc >= 0)
+        rc = krc_commit_restore(&commit, store, group, cluster_id, error);
+    if (rc >= 0 && (rc = krc_store_load(store, group, topic, partition, &row, error)) == 1)
+        *first = krc_range_note_of(row.metadata, row.offset).first;
+    krc_store_close(store);
+    krc_commit_free(&commit);
+    return rc == KRC_E_CORRUPT ? 1 : rc; /* its own writer reports the damage */
+}
+
+/*
+ * The store has only the partitions that this run has begun.  A first run has seen at least one partition
+ * below an added one, so the search ends at the writer's own.  If the writers begin in order, nothing is
+ * left to read.
+ */
+static int search_journals(const struct krc_partition_writer *w, struct krc_counted_topic *known,
+                           krc_error *error)
+{
+    const struct krc_output *out = &w->run->output;
+    if (out->journals == NULL || !out->journals->has_objects)
         return KRC_OK;
-    KRC_TRY(krc_store_each(run->output.db, krc_store_group(run->config), count_stored, run, error));
-    for (struct krc_first_count *c = all->list; c < all->list + all->count; c++) {
-        if (c->first <= 0)
-            replace_missing_count(run, c);
-        snprintf(c->metadata, sizeof c->metadata, FIRST_COUNT_PREFIX "%lld%s", (long long)c->first,
-                 c->is_upper_bound ? UPPER_BOUND_SUFFIX : "");
+    for (; known->first.partitions == 0 && known->searched < w->place.partition;
+         known->searched++) {
+        struct krc_first_count first = {0};
+        int is_stored = peek_at_journal(out, w->place.topic, known->searched, &first, error);
+        KRC_TRY(is_stored);
+        if (is_stored)
+            add_offset_count(known, first);
     }
+    known->searched = (int32_t)krc_greatest(known->searched, w->place.partition + 1);
     return KRC_OK;
 }
 
-bool krc_run_is_added(const struct krc_replay_run *run, const char *topic, int32_t partition)
+/* ---- For a writer ---------------------------------------------------------------------------- */
+
+/* Adds what a writer knows to the run's entry, and replaces it with the sum. */
+static int share_counts(const struct krc_partition_writer *w, struct krc_counted_topic *known,
+                        krc_error *error)
 {
-    const struct krc_first_count *c = first_count_of(run, topic);
-    return c != NULL && partition >= c->first;
+    struct krc_counted_topic *counted;
+    pthread_mutex_lock(&w->run->mutex);
+    int rc = find_counted(w->run, w->place.topic, &counted, error);
+    if (rc >= 0) {
+        if (counted->present == 0)
+            counted->present = known->present;
+        if (known->has_offsets)
+            add_offset_count(counted, known->first);
+        counted->searched = (int32_t)krc_greatest(counted->searched, known->searched);
+        *known = *counted;
+    }
+    pthread_mutex_unlock(&w->run->mutex);
+    return rc;
 }
 
-int64_t krc_run_start_of(const struct krc_replay_run *run, const struct krc_replay_partition *p)
+int krc_writer_find_first_count(struct krc_partition_writer *w, bool is_stored, krc_error *error)
 {
-    bool is_added = krc_run_is_added(run, p->topic, p->partition);
-    return is_added && has_moving_start(run, p) ? KRC_EARLIEST : p->start;
-}
-
-int krc_writer_assign(struct krc_partition_writer *w, const struct krc_start *stored,
-                      krc_error *error)
-{
-    w->tracker.is_added = !stored->found && (w->start == KRC_EARLIEST || w->start == KRC_STORED) &&
-                          krc_run_is_added(w->run, w->place.topic, w->place.partition);
-    int64_t start = w->tracker.is_added ? 0 : w->start;
-    return krc_tracker_assign(&w->tracker, stored->found ? KRC_STORED : start, stored, error);
-}
-
-bool krc_run_lacks_first_count(const struct krc_replay_run *run, const char *topic)
-{
-    const struct krc_first_count *c = first_count_of(run, topic);
-    return c != NULL && c->is_moving && c->is_upper_bound;
-}
-
-const char *krc_run_metadata_of(const struct krc_replay_run *run, const char *topic)
-{
-    const struct krc_first_count *c = first_count_of(run, topic);
-    return c != NULL ? c->metadata : "";
+    if (!counts_partitions(w->run))
+        return KRC_OK;
+    struct krc_counted_topic known = {w->policy.topic->partition_count, is_stored,
+                                      .first = w->note.first};
+    KRC_TRY(share_counts(w, &known, error));
+    if (w->note.first.partitions > 0)
+        return KRC_OK;
+    KRC_TRY(KRC_AWAY(w->client, search_journals(w, &known, error)));
+    KRC_TRY(share_counts(w, &known, error));
+    w->note.first = known.first.partitions > 0
+                        ? known.first
+                        : (struct krc_first_count){known.present, known.has_offsets};
+    return KRC_OK;
 }

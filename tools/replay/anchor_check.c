@@ -150,7 +150,7 @@ static int adopt_anchor(struct krc_partition_writer *w, int64_t position, krc_er
              has_empty_history(w))
         c->anchors = krc_anchors_at_start(position);
     const struct krc_anchor *last = krc_last_anchor(&c->anchors);
-    w->has_unstored_identity |= last != NULL && last->last == position - 1;
+    w->has_unstored_facts |= last != NULL && last->last == position - 1;
     return KRC_OK;
 }
 

@@ -4,8 +4,7 @@
 #include <stdlib.h>
 
 #include "kafka/cluster/cluster.h"
-#include "replay/added.h"
-#include "replay/starts.h"
+#include "replay/start_notes.h"
 #include "scope/scope.h"
 
 bool krc_run_looks_for_more(const struct krc_replay_run *run)
@@ -96,7 +95,7 @@ void krc_job_begin_partitions(struct krc_replay_job *job)
         if (topic == NULL) /* it was deleted while the partition was postponed */
             krc_run_end_if_failed(job->run, refuse_unknown_partition(p, &error), &error);
         else if (is_mine(job, p->topic, p->partition))
-            krc_job_begin(job, topic, p->partition, krc_run_start_of(job->run, p), p->until, NULL);
+            krc_job_begin(job, topic, p->partition, p->start, p->until, NULL);
     }
     if (!options->join)
         krc_run_end_if_failed(job->run, krc_explain_starts_in_cluster(job, &error), &error);

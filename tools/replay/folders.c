@@ -3,7 +3,7 @@
  */
 #include "consumer/source/folder_source.h"
 #include "consumer/source/places.h"
-#include "replay/starts.h"
+#include "replay/start_notes.h"
 #include "replay/window_start.h"
 
 enum { READ_WITH_HELPERS = 4 << 20 }; /* helpers only see the batches that were read at once */

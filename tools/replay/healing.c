@@ -133,7 +133,7 @@ static void learn_topic_id(struct krc_partition_writer *w, const struct krc_topi
     if (w->tracker.todo.ask == KRC_ASK_FETCH &&
         krc_same_or_both_unknown(&w->tracker.source->topic_id, &topic->id)) {
         w->place.topic_id = topic->id;
-        w->has_unstored_identity = true;
+        w->has_unstored_facts = true;
     }
     krc_fetch_ready(krc_writer_fetch(w));
 }

@@ -1,6 +1,6 @@
-/* Takes a replay's batches, as far as --max-records and the output's format allow. */
+/* Takes a replay's batches, as far as --max-records, the range and the output's format allow. */
 #include "base/bytes.h"
-#include "replay/partition.h"
+#include "replay/bounds.h"
 #include "replay/run.h"
 
 int krc_open_in_parallel(struct krc_taker *taker, struct krc_item *item, krc_error *error)
@@ -55,8 +55,11 @@ int krc_show_within_limits(struct krc_taker *taker, struct krc_item *item, krc_e
     w->before = krc_tracker_point(&w->tracker);
     source->is_sated = w->records_left <= 0;
     int rc = source->ops->show(source, taker->settled, item, error);
-    if (item->type != KRC_ITEM_SHOWN)
+    if (item->type != KRC_ITEM_SHOWN) {
+        if (item->type == KRC_ITEM_OUT_OF_RANGE && krc_writer_is_past_range(w))
+            krc_item_end(item);
         return rc;
+    }
     if (header->magic == KRC_MAGIC_07 && w->run->output.kind.format->whole_batches)
         rc = krc_fail(error, KRC_E_UNSUPPORTED,
                       "several records of Kafka 0.7 share offset %lld, which a log segment "

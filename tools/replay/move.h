@@ -15,7 +15,7 @@ static inline void krc_writer_continue_if(bool is_same_log, struct krc_partition
         krc_history_move(&writer->history, start);
         krc_writer_cut_anchors(writer, 0);
         start->topic_id = writer->place.topic_id;
-        writer->has_unstored_identity = true;
+        writer->has_unstored_facts = true;
     }
     start->is_of_other_log = !is_same_log;
 }

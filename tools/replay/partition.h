@@ -5,6 +5,7 @@
 #include "kafka/cluster/cluster.h"
 #include "batches/unpacker.h"
 #include "replay/health.h"
+#include "replay/range_note.h"
 #include "store_tables/pending.h"
 
 struct krc_commit_entry;
@@ -50,9 +51,10 @@ struct krc_partition_writer {
     /* `has_noted` is set once the writer has tried to commit its offset to the group, and
      * `cannot_note` after such a commit has failed (replay/store_protocol.c). */
     bool has_noted, cannot_note;
-    /* The group's committed offset when the run began (replay/starts.h); 0 or -1: unknown. */
+    /* The group's committed offset when the run began (replay/start_notes.h); 0 or -1: unknown. */
     int64_t group_offset;
-    char doubted_start[80]; /* the metadata that keeps a doubt (replay/window_start.h), or "" */
+    struct krc_range_note note;
+    bool has_other_metadata; /* the stored offset has a backup's anchors instead of a note */
     struct krc_topic_partition place;
     struct krc_topic *topic; /* in the client's metadata; NULL for a log directory */
     struct krc_tracker tracker;
@@ -97,9 +99,9 @@ struct krc_partition_writer {
     /* The rewrite of missing files that is under way (replay/journal/rewrite.h), or NULL. */
     struct krc_rewrite *rewrite;
     struct krc_partition_writer *next_ended;
-    /* In a backup: the history has a new topic id or its first anchor (archive/anchors.h), which no
-     * commit has stored yet. */
-    bool has_unstored_identity;
+    /* The next commit is due although the position may not have moved: the output lacks that position,
+     * the history's topic id, its first anchor (archive/anchors.h), or a part of its note. */
+    bool has_unstored_facts;
     /* The writer has read everything, and waits for its last commit. */
     bool is_done;
     /* For a cluster: the writer has reached the end of the log. */

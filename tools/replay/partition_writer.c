@@ -6,11 +6,10 @@
 #include "base/clock.h"
 #include "base/vec.h"
 #include "consumer/source/store_trace.h"
-#include "replay/added.h"
 #include "replay/anchor_check.h"
+#include "replay/bounds.h"
 #include "replay/move.h"
 #include "replay/policy.h"
-#include "replay/window_start.h"
 #include "replay/writer_fetch.h"
 #include "output/encoders/json.h"
 
@@ -145,7 +144,7 @@ static int after_commit(struct krc_partition_writer *writer, const struct krc_co
     }
     if (reason == KRC_COMMIT_NEW_FILE)
         krc_sink_end_file(&writer->sink);
-    writer->has_noted = writer->has_unstored_identity = false;
+    writer->has_noted = writer->has_unstored_facts = false;
     KRC_TRY(krc_tracker_ack(tracker, point->offset, point->epoch, &point->account, error));
     return krc_tracker_committed(tracker, tracker->offsets.seek_generation, point->offset, error);
 }
@@ -170,8 +169,9 @@ void krc_writers_commit(struct krc_partition_writer *const *writers, size_t coun
                                                        : krc_writer_new_policy(w),
                                          .filtered = filtered_of(w),
                                          .next = i + 1 < count ? &commits[i + 1] : NULL};
-        commits[i].point.metadata =
-            w->anchor != NULL ? krc_writer_print_anchors(w) : krc_writer_start_metadata(w);
+        commits[i].point.metadata = w->anchor != NULL
+                                        ? krc_writer_print_anchors(w)
+                                        : krc_range_note_print(&w->note, commits[i].point.offset);
         krc_durability_submit(w, commits[i].point.offset);
         w->sink.origin = origin_of(w, &commits[i].point);
         w->sink.next = i + 1 < count ? &writers[i + 1]->sink : NULL;
@@ -429,6 +429,8 @@ int krc_writer_next(struct krc_partition_writer *writer, struct krc_buffer *scra
     bool is_news = item->type != KRC_ITEM_WAIT && item->type != KRC_ITEM_CAUGHT_UP;
     if (!is_news)
         return KRC_OK;
+    if (item->type == KRC_ITEM_END)
+        krc_writer_note_end(writer);
     struct krc_chunk *chunk = item->type == KRC_ITEM_RECORDS ? item->batch.chunk : NULL;
     if (chunk != NULL) /* the loop may run meanwhile, and a new leader discards what was fetched */
         krc_chunk_hold(chunk);
@@ -442,7 +444,7 @@ bool krc_writer_has_uncommitted(const struct krc_partition_writer *writer)
     const struct krc_offsets *o = &writer->tracker.offsets;
     return krc_writer_has_position(writer) &&
            (o->position != o->committed || writer->history.reset_count > 0 ||
-            writer->has_unstored_identity || krc_writer_policy_needs_commit(writer));
+            writer->has_unstored_facts || krc_writer_policy_needs_commit(writer));
 }
 
 /* Commits also where a broken log ended the reading: what lies before is replayed. */
@@ -519,7 +521,7 @@ static int load(struct krc_partition_writer *writer, bool has_moved, struct krc_
     krc_trace_loaded(out->config, place, has_offset, start, error);
     KRC_TRY(has_offset);
     KRC_TRY(krc_writer_load_anchors(writer, error));
-    KRC_TRY(krc_writer_load_doubted_start(writer, error));
+    KRC_TRY(krc_writer_load_note(writer, error));
     if (has_moved && start->found)
         krc_writer_move(writer, start);
     start->is_of_other_log |= krc_writer_is_renewed(writer);

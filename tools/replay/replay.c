@@ -266,7 +266,7 @@ static int prepare(struct krc_replay_run *run, krc_error *error)
         KRC_TRY(krc_field_decoder_use_output(run->decoder, run->options->to, error));
     KRC_TRY(take_guard_step(run, krc_file_guard_begin, error));
     KRC_TRY(run->protocol->recover(run, error));
-    KRC_TRY(krc_run_count_first_partitions(run, error));
+    KRC_TRY(krc_run_count_partitions(run, error));
     return count_records(run, error);
 }
 
@@ -489,8 +489,8 @@ static int replay(const krc_config *config, const krc_replay_options *options,
     krc_places_close(&run.places);
     krc_partition_map_free(&run.deleted_starts);
     free(run.member_id);
-    free(run.first_counts.list);
-    krc_partition_map_free(&run.first_counts.indexes);
+    free(run.counted.list);
+    krc_partition_map_free(&run.counted.indexes);
     krc_losses_end(&run.losses, config->new_losses_only);
     pthread_mutex_destroy(&run.mutex);
     krc_ranges_free(&resolved.ranges);

@@ -55,12 +55,12 @@ struct krc_replay_run {
     struct krc_output output;
     /* Detects topics whose names differ only in case.  `mutex` guards it. */
     struct krc_topic_spellings spellings;
-    /* How many partitions the topics had when the output began (replay/added.h). */
-    struct krc_first_counts {
-        struct krc_first_count *list;
+    /* How many partitions the topics have, and had when the output began (replay/added.h). */
+    struct krc_counted_topics {
+        struct krc_counted_topic *list;
         size_t count;
         struct krc_partition_map indexes;
-    } first_counts;
+    } counted;
     const struct krc_commit_ops *protocol;
     struct krc_committer committer;
     /* The writer whose turn it is, if the output is a SQLite table. */

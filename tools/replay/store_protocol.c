@@ -4,7 +4,7 @@
  * does not stop the writing.
  */
 #include "base/mirror_mark.h"
-#include "replay/starts.h"
+#include "replay/start_notes.h"
 
 static int recover(struct krc_replay_run *run, krc_error *error)
 {

@@ -1,50 +1,19 @@
-/* Keeps a doubt about a window's start in the metadata of the output's offset. */
+/* Checks the start of a window of time, and keeps a doubt in the note of the output's offset. */
 #include "replay/window_start.h"
 
-#include <stdio.h>
-
 #include "consumer/source/places.h"
-#include "replay/added.h"
 #include "scope/scope.h"
 #include "window/backup_window.h"
 #include "admin/settings/deleted_start.h"
 
-/* It is followed by the start and end times, and the log start offset or ENDED_BEFORE_START. */
-#define DOUBTED_START_PREFIX "krc-doubted-start "
-enum { ENDED_BEFORE_START = 0 };
-
-static size_t print_window(const struct krc_partition_writer *w, char *text)
+/* A relative start is never given again. */
+static void keep_doubt(struct krc_partition_writer *w, enum krc_start_doubt doubt,
+                       int64_t log_start)
 {
-    return (size_t)snprintf(text, sizeof w->doubted_start, DOUBTED_START_PREFIX "%lld %lld ",
-                            (long long)krc_start_time(&w->run->range),
-                            (long long)krc_until_time(w->until));
-}
-
-static void keep_doubted_start(struct krc_partition_writer *w, long long log_start)
-{
-    if (!krc_until_is_time(w->until))
-        return;
-    size_t len = print_window(w, w->doubted_start);
-    snprintf(w->doubted_start + len, sizeof w->doubted_start - len, "%lld", log_start);
-}
-
-int krc_writer_load_doubted_start(struct krc_partition_writer *w, krc_error *error)
-{
-    const struct krc_output *out = &w->run->output;
-    struct krc_stored row;
-    if (krc_start_time(&w->run->range) < 0)
-        return KRC_OK;
-    int rc = krc_store_load(out->db, krc_store_group(out->config), w->place.topic,
-                            w->place.partition, &row, error);
-    if (rc == 1 && krc_has_prefix(row.metadata, DOUBTED_START_PREFIX))
-        snprintf(w->doubted_start, sizeof w->doubted_start, "%s", row.metadata);
-    return rc;
-}
-
-const char *krc_writer_start_metadata(const struct krc_partition_writer *w)
-{
-    const char *count = krc_run_metadata_of(w->run, w->place.topic);
-    return *count != '\0' ? count : w->doubted_start;
+    const struct krc_replay_range *range = &w->run->range;
+    if (krc_until_is_time(w->until) && !range->is_start_relative)
+        w->note.start =
+            (struct krc_doubted_start){doubt, range->start, krc_until_time(w->until), log_start};
 }
 
 /* Whether the offsets from the output's first one to this run's start are known to have no records. */
@@ -81,13 +50,17 @@ static void report_early_start(const struct krc_partition_writer *w)
     krc_run_report(w->run, &note);
 }
 
-static void report_deleted_start(const struct krc_partition_writer *w, int64_t log_start)
+static void report_deleted_start(const struct krc_partition_writer *w, enum krc_start_doubt doubt,
+                                 int64_t log_start)
 {
-    const struct krc_event note = krc_deleted_start_note(
-        KRC_KIND_WINDOW_UNPROVEN, w->place.topic, w->place.partition, log_start,
-        w->tracker.stored.found ? "they were gone at this output's first run, so read the "
-                                  "range from an archive into a new output"
-                                : KRC_BACKUP_START_ADVICE);
+    const char *advice = doubt != KRC_DOUBT_FOUNDED ? KRC_RETENTION_ADVICE
+                         : w->tracker.stored.found
+                             ? "they were gone at this output's first run, so read the range from "
+                               "an archive into a new output"
+                             : KRC_BACKUP_START_ADVICE;
+    const struct krc_event note =
+        krc_deleted_start_note(krc_kind_of_doubt(w->run->config, doubt), w->place.topic,
+                               w->place.partition, log_start, advice);
     krc_run_report(w->run, &note);
 }
 
@@ -95,13 +68,12 @@ static void report_deleted_start(const struct krc_partition_writer *w, int64_t l
  * run, the output's start is as good as the new one. */
 static void report_doubted_start(struct krc_partition_writer *w)
 {
-    char window[sizeof w->doubted_start];
-    size_t len = krc_until_is_time(w->until) ? print_window(w, window) : 0;
-    if (len == 0 || !krc_has_prefix(w->doubted_start, window))
+    const struct krc_doubted_start *kept = &w->note.start;
+    if (kept->doubt == KRC_DOUBT_NONE || kept->start_ms != w->run->range.start ||
+        w->until != KRC_UNTIL_TIME(kept->end_ms))
         return;
-    int64_t log_start = strtoll(w->doubted_start + len, NULL, 10);
-    if (log_start != ENDED_BEFORE_START)
-        report_deleted_start(w, log_start);
+    if (kept->log_start != KRC_ENDED_BEFORE_START)
+        report_deleted_start(w, kept->doubt, kept->log_start);
     else if (w->tracker.stored.found && !has_nothing_before_start(w))
         report_early_start(w);
     else if (w->tracker.stored.found)
@@ -110,7 +82,7 @@ static void report_doubted_start(struct krc_partition_writer *w)
 
 static bool is_new_to_output(const struct krc_partition_writer *w)
 {
-    return w->rewrite == NULL && !w->tracker.stored.found;
+    return w->rewrite == NULL && !w->tracker.stored.found && !w->tracker.is_added;
 }
 
 int krc_find_deleted_starts(struct krc_replay_run *run, krc_error *error)
@@ -139,9 +111,9 @@ void krc_check_window_in_files(struct krc_partition_writer *w)
     bool is_deleted =
         krc_partition_map_find(&w->run->deleted_starts, w->place.topic, w->place.partition) != NULL;
     if (is_new_to_output(w) && is_deleted && !krc_until_is_time(w->until))
-        report_deleted_start(w, w->start);
+        report_deleted_start(w, KRC_DOUBT_FOUNDED, w->start);
     else if (is_new_to_output(w) && (is_deleted || w->start == log.log_end_offset))
-        keep_doubted_start(w, is_deleted ? w->start : ENDED_BEFORE_START);
+        keep_doubt(w, KRC_DOUBT_FOUNDED, is_deleted ? w->start : KRC_ENDED_BEFORE_START);
     report_doubted_start(w);
 }
 
@@ -163,8 +135,7 @@ int krc_check_window_in_cluster(struct krc_replay_job *job, krc_error *error)
     }
     int rc = krc_check_deleted_starts(job->client, starts, count, krc_run_report, job->run, error);
     for (int i = 0; i < rc; i++)
-        if (starts[i].retention.is_known)
-            keep_doubted_start(starts[i].owner, starts[i].log_start);
+        keep_doubt(starts[i].owner, starts[i].doubt, starts[i].log_start);
     free(starts);
     return rc;
 }

@@ -14,10 +14,4 @@ int krc_find_deleted_starts(struct krc_replay_run *run, krc_error *error) KRC_MU
 void krc_check_window_in_files(struct krc_partition_writer *writer);
 int krc_check_window_in_cluster(struct krc_replay_job *job, krc_error *error) KRC_MUST_USE;
 
-int krc_writer_load_doubted_start(struct krc_partition_writer *writer,
-                                  krc_error *error) KRC_MUST_USE;
-
-/* Returns what the metadata of the writer's offset says about its start, or "". */
-const char *krc_writer_start_metadata(const struct krc_partition_writer *writer);
-
 #endif

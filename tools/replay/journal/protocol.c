@@ -8,7 +8,7 @@
 #include "replay/job.h"
 #include "replay/journal/rewrite.h"
 #include "replay/journal/writer.h"
-#include "replay/starts.h"
+#include "replay/start_notes.h"
 
 enum { GROUP_COMMITS_APART_MS = 500, GROUP_RETRY_MS = 5000 };
 

@@ -4,7 +4,7 @@
  * The command of a first run must be quiet when it is repeated.  Its start may then be any later
  * offset, as with "an hour ago", and the log may start later than the output.
  */
-#include "replay/starts.h"
+#include "replay/start_notes.h"
 
 #include <krc-bindings.h>
 #include <stdarg.h>
@@ -12,7 +12,6 @@
 
 #include "base/clock.h"
 #include "output/policy.h"
-#include "replay/added.h"
 #include "replay/window_start.h"
 #include "scope/scope.h"
 
@@ -82,8 +81,10 @@ void krc_explain_start_in_files(const struct krc_partition_writer *w)
 
 static bool may_be_added(const struct krc_partition_writer *w)
 {
-    return w->rewrite == NULL && !w->tracker.stored.found && w->start != KRC_EARLIEST &&
-           krc_run_lacks_first_count(w->run, w->place.topic);
+    bool moves = w->start == KRC_LATEST ||
+                 (w->start >= 0 && krc_start_is_relative(&w->run->range)) ||
+                 (w->start == KRC_STORED && krc_config_skips_existing(w->run->config));
+    return w->rewrite == NULL && !w->tracker.stored.found && moves && w->note.first.is_upper_bound;
 }
 
 static void warn_if_added(const struct krc_partition_writer *w, int64_t log_start)

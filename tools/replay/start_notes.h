@@ -3,8 +3,8 @@
  * whatever offsets its group has.  Where that makes a difference, each of these functions says so
  * once in a run.  They change nothing.
  */
-#ifndef KRC_REPLAY_STARTS_H
-#define KRC_REPLAY_STARTS_H
+#ifndef KRC_REPLAY_START_NOTES_H
+#define KRC_REPLAY_START_NOTES_H
 
 #include "replay/job.h"
 
