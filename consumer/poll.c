@@ -247,7 +247,8 @@ bool krc_ended(const krc *handle)
     if (!krc_has_read_all(handle))
         return false;
     if (reader->hooks != NULL)
-        return (reader->has_ended && handle->end.step != KRC_RUN_FAILS) ||
+        return (reader->has_ended && handle->end.step != KRC_RUN_FAILS &&
+                handle->end.step != KRC_RUN_COMMITS) ||
                handle->joining == KRC_LEFT;
     return handle->is_scanning || (handle->untaken.count == 0 &&
                                    (handle->end.step == KRC_RUN_IS_OVER || krc_is_stopped(handle)));

@@ -125,7 +125,14 @@ static bool has_committed_last(krc *handle)
         handle->end.step = KRC_RUN_COMMITS;
         krc_hasten_timed_commit(handle);
     }
-    return !krc_is_committing(handle) && !krc_is_timed_commit_hastened(handle);
+    if (krc_is_timed_commit_hastened(handle))
+        return false;
+    /* If the group is dead, the next timed commit would begin before this one has been seen to fail. */
+    struct krc_commit_timer *timer = &handle->commits.timer;
+    if (handle->end.has_given_up && krc_is_committing(handle) && timer->commit_ms != INT64_MAX)
+        timer->commit_ms =
+            krc_loop_now_ms() + handle->config->api_timeout_ms + handle->config->commit_interval_ms;
+    return !krc_is_committing(handle);
 }
 
 /* Losses come first, because commits stop before one that the application does not know of. */

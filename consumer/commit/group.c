@@ -275,8 +275,8 @@ static int send_checked(krc *handle, struct krc_commit_job *job)
 /* ---- The result ----------------------------------------------------------------------------- */
 
 /*
- * Returns whether only the offsets of deleted topics were refused.  For a member, this is not a
- * failure: it did not choose its partitions, and continues with the others.
+ * Returns whether only the offsets of deleted topics were refused.  For a member or a subscriber,
+ * this is not a failure: it did not choose its partitions, and continues with the others.
  */
 static bool lacks_only_deleted(const struct krc_commit_job *job)
 {
@@ -321,7 +321,8 @@ int krc_send_advance(krc *handle, struct krc_commit_job *job)
     for (size_t i = 0; i < job->count; i++)
         KRC_TRY(record_entry(handle, job, i));
     int rc = commit->request.rc < 0 ? krc_group_commit_explain(commit, &job->result) : 1;
-    if (rc != KRC_E_REFUSED || commit->member == NULL || !lacks_only_deleted(job))
+    bool has_chosen = commit->member == NULL && handle->subscriptions == NULL;
+    if (rc != KRC_E_REFUSED || has_chosen || !lacks_only_deleted(job))
         return rc;
     if (!krc_is_upkeep(job->scope))
         krc_note_kind(handle, KRC_KIND_COMMIT_FAILED, "", job->result.message);

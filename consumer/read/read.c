@@ -180,12 +180,16 @@ KRC_COLD static int end_reading(krc *handle, krc_error *error)
         handle->reader.catching_up.is_running && is_stopped && !handle->reader.has_ended;
     atomic_store(&handle->woken, false);
     handle->reader.has_ended = true;
-    if (krc_commits_by_itself(handle) && handle->joining != KRC_LEFT)
+    bool has_tried = handle->end.has_given_up && handle->end.step != KRC_RUN_FAILS;
+    if (handle->end.has_given_up &&
+        !has_tried) /* a dead group must not hide the verdict for ever */
+        handle->end.step = KRC_RUN_COMMITS;
+    if (krc_commits_by_itself(handle) && handle->joining != KRC_LEFT && !has_tried)
         KRC_TRY(krc_is_in_group(handle) ? handle->assigner->leave(handle, error)
                                         : commit_last(handle, error));
     if (has_loss(handle))
         return krc_take_loss(handle, error);
-    if (!is_stopped || handle->end.step == KRC_RUN_FAILS)
+    if (!is_stopped || handle->end.step == KRC_RUN_FAILS || handle->end.step == KRC_RUN_COMMITS)
         KRC_TRY(krc_take_verdict(handle, error));
     KRC_TRY(krc_refuse_never_committing(handle, error));
     return is_early ? interrupt_catching_up(handle, error) : 0;

@@ -330,14 +330,13 @@ ROWS = [
         NO_LIST, Create("a"), Write("a0:0-9"),
         Run(INCOMPLETE, "a0:0-9", topics="a b", timeout=8, says=r"\bb\b")
         .but("backup", BACKUP_FAILS, status=FAILED)
-        .but("member replay, member backup", MEMBERS_CHECK, status=FAILED, records=""),
+        .but("member backup", MEMBERS_CHECK, status=FAILED, records=""),
         Create("b"), Write("b0:0-4"),
         Run(OK, "a0:0-9 b0:0-4", topics="a b")),
 
     Row("topic-denied-beside-another", "A denied topic counts like a missing one.",
         NO_LIST, Create("a"), Create("b"), Write("a0:0-9 b0:0-4"), Deny("b"),
-        Run(INCOMPLETE, "a0:0-9", topics="a b", timeout=8, says="Read")
-        .but("member replay", MEMBERS_CHECK, status=FAILED, records="")),
+        Run(INCOMPLETE, "a0:0-9", topics="a b", timeout=8, says="Read")),
 
     Row("pattern-topic-denied", "A run is incomplete if a topic of its output is now denied.",
         Skip("read", "Kafka hides a group's offsets in a denied topic"),

@@ -13,10 +13,13 @@ from ._tables import Place, Row
 Offsets = Mapping[Place, CommittedOffset | None]
 
 SILENCE_SECONDS = 1.0  # one review asks several times, but waits for a dead coordinator only once
+# A run with an end needs its time for polls, which decide when it gives up.
+JOB_SILENCE_SECONDS = 60.0
 
 
 class Group:
-    def __init__(self, consumer: Consumer) -> None:
+    def __init__(self, consumer: Consumer, has_end: bool) -> None:
+        self._has_end = has_end
         self._consumer = consumer
         self._silence: tuple[float, errors.Error] | None = None  # its end, and its cause
         self._copy_failures = 0  # in a row
@@ -25,13 +28,19 @@ class Group:
         if self._silence and time.monotonic() < self._silence[0]:
             raise self._silence[1]
         try:
-            return self._consumer.committed(places)
+            offsets = self._consumer.committed(places)
         except TEMPORARY_ERRORS as error:
-            self._silence = time.monotonic() + SILENCE_SECONDS, error
+            is_repeated = self._has_end and self._silence is not None
+            seconds = JOB_SILENCE_SECONDS if is_repeated else SILENCE_SECONDS
+            self._silence = time.monotonic() + seconds, error
             raise
+        self._silence = None
+        return offsets
 
     def copy(self, rows: Mapping[Place, Row], is_last: bool) -> bool:
         """Returns whether it has worked.  The rows decide, so saving goes on after a failure."""
+        if is_last and self._silence and self._silence[0] > time.monotonic() + SILENCE_SECONDS:
+            self._silence = None
         try:
             places = [place for place in self._consumer.assignment() if place in rows]
             offsets = {

@@ -64,7 +64,7 @@ class Progress:
         self.must_place = True
         self.fetching, self.ending = fetching, ending
         self._has_saved = False  # since the last copy to the group
-        self._group = Group(consumer)
+        self._group = Group(consumer, ending.has_end)
         self._placing = Placing(source, self._group, starts, group_offsets)
         self._deletions = Deletions(
             consumer, source, self._group, is_member, self._complete_row, ending

@@ -422,6 +422,9 @@ START_TEST(replays_with_requests_in_flight)
         teardown_time_out_soon();
         teardown_set("group.id", "g");
         teardown_set("commit.to.group", "true");
+        /* A held response delays the other requests of its connection until this has passed. */
+        teardown_set("request.timeout.ms",
+                     getenv("CK_TIMEOUT_MULTIPLIER") != NULL ? "2000" : "200");
         serve_hold(apis[i]);
         ck_assert_int_eq(replay(&notes), KRC_E_TIMEOUT);
         ck_assert_int_eq(strstr(teardown.error.message, "no longer committed") != NULL,

@@ -31,9 +31,7 @@ def test_the_policy_chooses_only_the_first_start(stage, policy, later):
     stage.properties["auto.offset.reset"] = policy
     properties = stage.open().reader.properties
     assert (properties["auto.offset.reset"], properties["commit.manual"]) == (later, True)
-    assert properties["default.api.timeout.ms"] == 5000
-    stage.properties["default.api.timeout.ms"] = 7
-    assert stage.open().reader.properties["default.api.timeout.ms"] == "7"
+    assert "default.api.timeout.ms" not in properties  # it says when the run gives up
 
 
 def test_nothing_but_the_rows_of_one_group_may_keep_offsets(stage):

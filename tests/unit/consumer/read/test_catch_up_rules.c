@@ -43,6 +43,36 @@ FAKE(void, krc_leave_out, krc *consumer, const char *text)
     step(NULL, "note");
 }
 
+static struct krc_wait judged;
+static bool is_overdue;
+
+FAKE(void, krc_wait_for_assigned, struct krc_wait *wait,
+     const struct krc_assigned_partition *assigned, int64_t until)
+{
+    wait->partitions++;
+}
+
+FAKE(bool, krc_judge_wait, struct krc_ending *end, const struct krc_wait *wait)
+{
+    judged = *wait;
+    return is_overdue;
+}
+
+FAKE(void, krc_report_giving_up, const struct krc_ending *end, const struct krc_wait *wait)
+{
+    step(NULL, "note");
+}
+
+FAKE(bool, krc_is_wait_due, const struct krc_ending *end)
+{
+    return true;
+}
+
+FAKE(void, krc_assigned_keep_end, struct krc_assigned_partition *assigned, int64_t end)
+{
+    ck_assert_int_eq(end, KRC_NO_END);
+}
+
 static bool is_metadata_slow;
 
 FAKE(void, krc_metadata_want, struct krc_metadata *metadata)
@@ -297,7 +327,6 @@ START_TEST(doubts_are_recorded_once_and_then_awaited)
     is_judged = false;
     RETURNS(has_caught_up_at(3), false, doubts[_i]);
     RETURNS(has_caught_up_at(3), false, "judge");
-    ck_assert_int_eq(handle.reader.catching_up.deadline_ms, config.api_timeout_ms);
     is_judged = true;
     RETURNS(has_caught_up_at(3), true, "judge");
 }
@@ -597,41 +626,26 @@ START_TEST(a_refusal_is_old_news_only_where_it_was_tried_again)
 }
 END_TEST
 
-static bool has_caught_up_after(int64_t ms, uint64_t responses)
+START_TEST(the_judge_says_when_it_gives_up)
 {
-    *now_ms += ms;
-    client.cluster.link.answers += responses;
-    return has_caught_up(NULL);
-}
-
-START_TEST(other_responses_do_not_extend_the_wait_for_an_end)
-{
+    handle.reader.catching_up.has_succeeded = _i > 0;
     begin_at(5);
-    RETURNS(has_caught_up_after(1000, 0), false, "");
-    RETURNS(has_caught_up_after(99, 1), false, "");
+    if (_i == 2) { /* its end is known, so it waits for records */
+        answer(KRC_OK, 9);
+        set_end(0, 9);
+    }
+    RETURNS(has_caught_up(NULL), false, "");
+    ck_assert_int_eq(judged.partitions, 1);
+    ck_assert(judged.is_impatient == (_i == 1) && !judged.awaits_partitions);
+    is_overdue = true;
     *now_ms += 1;
     RETURNS(has_caught_up(&batches[0]), false, "");
-    RETURNS(has_caught_up_after(0, 1), true, "note; drop 0");
-    ck_assert(handle.reader.catching_up.has_succeeded);
+    RETURNS(has_caught_up(NULL), true, "note; drop 0");
+    ck_assert(handle.reader.catching_up.has_succeeded == (_i > 0));
     ck_assert(handle.reader.catching_up.has_timed_out); /* so krc_read tries no commit */
-    RETURNS(begin(), KRC_OK, "ask 0@5 all");
+    RETURNS(begin(), KRC_OK, _i == 2 ? "ask 0@9 all" : "ask 0@5 all");
     ck_assert(!handle.reader.catching_up.has_timed_out);
-    RETURNS(has_caught_up_after(1000, 0), false, "");
     krc_end_catching_up(&handle);
-}
-END_TEST
-
-START_TEST(the_time_that_a_program_needs_for_records_is_no_wait)
-{
-    begin_at(5);
-    RETURNS(has_caught_up(&batches[0]), false, "");
-    RETURNS(has_caught_up_after(1000, 0), false, "");
-    RETURNS(has_caught_up_after(60, 0), false, "");
-    for (int i = 0; i < 2; i++, *now_ms += 5000)
-        RETURNS(has_caught_up(&batches[0]), false, "");
-    RETURNS(has_caught_up_after(0, 0), false, "");
-    RETURNS(has_caught_up_after(39, 0), false, "");
-    RETURNS(has_caught_up_after(1, 0), true, "note; drop 0");
 }
 END_TEST
 
@@ -645,51 +659,6 @@ START_TEST(a_position_that_is_being_checked_has_not_caught_up)
     parts[0].paused = _i == 0;
     gone_partition = _i == 0 ? -1 : 0;
     RETURNS(has_caught_up_at(5), true, "drop 0");
-}
-END_TEST
-
-START_TEST(each_response_extends_the_wait_for_records)
-{
-    enum { KNOWN, PAUSED, ENDED, WITHOUT_QUERY };
-    handle.reader.catching_up.has_succeeded = true;
-    begin_at(0);
-    if (_i == KNOWN)
-        answer(KRC_OK, 0);
-    parts[0].paused = _i == PAUSED;
-    parts[0].state = _i == ENDED ? KRC_ASSIGNED_DONE : KRC_ASSIGNED_OPEN;
-    if (_i == WITHOUT_QUERY) {
-        parts[0].reading.end_query = NULL;
-        set_end(0, -1);
-    }
-    parts[0].next = &parts[1];
-    parts[1].state = KRC_ASSIGNED_WAITING;
-    RETURNS(has_caught_up_after(1, 0), false, "");
-    RETURNS(has_caught_up_after(100, 1), false, "");
-    RETURNS(has_caught_up_after(60, 1), false, "");
-    RETURNS(has_caught_up_after(60, 0), false, "");
-    RETURNS(has_caught_up_after(40, 0), true, "note; drop 0");
-}
-END_TEST
-
-START_TEST(a_first_load_outlasts_silent_brokers)
-{
-    enum { BEHIND, WAITING, UNASSIGNED, PAUSED, ENDED };
-    begin_at(5);
-    parts[0].next = &parts[1];
-    set_end(1, 9);
-    parts[1].tracker.reported_end = _i == WAITING ? 9 : -1;
-    parts[1].tracker.offsets.position = _i == WAITING ? 9 : 0;
-    parts[1].state = _i == WAITING ? KRC_ASSIGNED_WAITING
-                     : _i == ENDED ? KRC_ASSIGNED_DONE
-                                   : KRC_ASSIGNED_OPEN;
-    parts[1].paused = _i == PAUSED;
-    if (_i == UNASSIGNED) {
-        handle.assigned = NULL;
-        handle.assigned_count = 0;
-    }
-    RETURNS(has_caught_up_after(1, 0), false, "");
-    RETURNS(has_caught_up_after(100, 0), _i >= PAUSED, _i >= PAUSED ? "note; drop 0" : "");
-    krc_end_catching_up(&handle);
 }
 END_TEST
 
@@ -716,11 +685,8 @@ int main(void)
     tcase_add_loop_test(tc, only_a_refused_partition_of_a_cluster_is_tried_again, 0, 5);
     tcase_add_loop_test(tc, a_refusal_is_old_news_only_where_it_was_tried_again, 0, 5);
     tcase_add_test(tc, a_failed_query_may_leave_records_out);
-    tcase_add_test(tc, other_responses_do_not_extend_the_wait_for_an_end);
-    tcase_add_test(tc, the_time_that_a_program_needs_for_records_is_no_wait);
+    tcase_add_loop_test(tc, the_judge_says_when_it_gives_up, 0, 3);
     tcase_add_loop_test(tc, a_position_that_is_being_checked_has_not_caught_up, 0, 3);
-    tcase_add_loop_test(tc, each_response_extends_the_wait_for_records, 0, 4);
-    tcase_add_loop_test(tc, a_first_load_outlasts_silent_brokers, 0, 5);
     tcase_add_test(tc, the_end_of_a_directory_is_not_doubted);
     tcase_add_test(tc, a_directory_needs_no_new_metadata);
     tcase_add_loop_test(tc, with_a_rack_the_leaders_are_asked_once_for_their_ends, 0, 2);
