@@ -35,8 +35,7 @@ struct backing_up {
     krc_config *for_replay, *for_saving;
     struct krc_supervisor supervisor;
     struct krc_partition_map named; /* the topics of `options`, and their partitions */
-    krc_pattern **patterns;         /* of a member */
-    size_t pattern_count;
+    struct krc_topic_set joined;    /* of a member */
     struct krc_save_memory saved;
     size_t saved_changes; /* krc_recorder_topic_changes when the settings were last saved */
     struct krc_point_schedule points;
@@ -185,10 +184,7 @@ static bool is_subscribed_to(const struct backing_up *b, const struct krc_partit
         return only->covers(only->arg, partition->topic, partition->is_internal);
     if (krc_partition_map_find(&b->named, partition->topic, KRC_ALL_PARTITIONS) != NULL)
         return true;
-    for (size_t i = 0; i < b->pattern_count; i++)
-        if (krc_pattern_match(b->patterns[i], partition->topic, NULL) > 0)
-            return !partition->is_internal || !b->config->exclude_internal_topics;
-    return false;
+    return b->joined.count > 0 && krc_is_in_scope(&b->joined, b->config, partition, NULL) > 0;
 }
 
 static bool is_to_save(const struct backing_up *b, const struct krc_partition *partition)
@@ -446,20 +442,11 @@ static int check_backup(const krc_config *config, const krc_replay_options *opti
     return KRC_OK;
 }
 
-static int add_member_topic(struct backing_up *b, const char *topic, krc_error *error)
-{
-    if (*topic != '^')
-        return krc_partition_map_add(&b->named, topic, KRC_ALL_PARTITIONS, 0, error);
-    KRC_TRY(KRC_GROW(b->patterns, b->pattern_count, error));
-    KRC_TRY(krc_pattern_new(&b->patterns[b->pattern_count], topic, error));
-    b->pattern_count++;
-    return KRC_OK;
-}
-
 static int name_backup_topics(struct backing_up *b, krc_error *error)
 {
-    for (size_t i = 0; b->options->join && i < b->options->topic_count; i++)
-        KRC_TRY(add_member_topic(b, b->options->topics[i], error));
+    if (b->options->join)
+        KRC_TRY(krc_topic_set_add_whole(&b->joined, b->options->topics, b->options->topic_count,
+                                        error));
     for (size_t i = 0; i < b->options->partition_count; i++) {
         const char *topic = b->options->partitions[i].topic;
         KRC_TRY(krc_check_topic_name(topic, error));
@@ -554,9 +541,7 @@ static int back_up_range(const krc_config *config, const krc_replay_options *opt
     krc_config_free(b.for_replay);
     krc_config_free(b.for_saving);
     krc_partition_map_free(&b.named);
-    for (size_t i = 0; i < b.pattern_count; i++)
-        krc_pattern_free(b.patterns[i]);
-    free(b.patterns);
+    krc_topic_set_free(&b.joined);
     krc_save_memory_free(&b.saved);
     krc_partition_map_free(&b.frozen);
     pthread_mutex_destroy(&b.mutex);

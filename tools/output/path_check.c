@@ -11,12 +11,14 @@
 #include "output/read_ahead.h"
 #include "output/time_field.h"
 #include "scan/scan.h"
+#include "util/topic_set.h"
 
 enum { NEWEST_OFFSETS = 100 };
 
 struct path_check {
     const struct krc_output *out;
     struct krc_scan scan;
+    struct krc_topic_set topics;   /* of a run that lists no partitions */
     struct krc_offset_query *logs; /* the start and the end of each partition */
     size_t count;
     struct krc_field_decoder *decoder;
@@ -102,18 +104,6 @@ static int load_topics(struct path_check *c, krc_error *error)
     return rc >= 0 && has_pattern ? krc_load_topics(c->scan.handle, NULL, 0, error) : rc;
 }
 
-/* Returns 1 if a member would read the partition. */
-static int is_subscribed(const krc_replay_options *o, const struct krc_partition *p,
-                         krc_error *error)
-{
-    int rc = 0;
-    for (size_t i = 0; rc == 0 && i < o->topic_count; i++)
-        rc = o->topics[i][0] == '^' && !p->is_internal
-                 ? krc_topic_matches(o->topics[i], p->topic, error)
-                 : strcmp(o->topics[i], p->topic) == 0;
-    return rc;
-}
-
 static int list_logs(struct path_check *c, krc_error *error)
 {
     const krc_replay_options *o = &c->out->options;
@@ -121,9 +111,12 @@ static int list_logs(struct path_check *c, krc_error *error)
     KRC_TRY(load_topics(c, error));
     for (size_t i = 0; i < o->partition_count; i++)
         KRC_TRY(add_log(c, o->partitions[i].topic, o->partitions[i].partition, error));
+    if (o->partition_count == 0)
+        KRC_TRY(krc_topic_set_add_whole(&c->topics, o->topics, o->topic_count, error));
     for (size_t i = 0; o->partition_count == 0 && krc_source_partition(c->scan.handle, i, &p);
          i++) {
-        int rc = o->join ? is_subscribed(o, &p, error) : 1;
+        int rc =
+            krc_topic_set_reads(&c->topics, &p, c->out->config->exclude_internal_topics, error);
         KRC_TRY(rc == 1 ? add_log(c, p.topic, p.partition, error) : rc);
     }
     return c->count > 0 ? krc_list_offsets(c->scan.handle, c->logs, c->count, error) : KRC_OK;
@@ -203,6 +196,7 @@ int krc_output_check_paths(const struct krc_output *out, krc_error *error)
     krc_close(c.scan.handle);
     krc_selection_free(c.selection);
     krc_field_decoder_close(c.decoder);
+    krc_topic_set_free(&c.topics);
     free(c.logs);
     bool matters = (rc == KRC_E_INVALID && c.count > 0) || rc == KRC_E_NOMEM ||
                    rc == KRC_E_INTERRUPTED || (c.has_decoder_failed && !out->options.follow);

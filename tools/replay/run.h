@@ -17,7 +17,7 @@
 #include "output/decode/schema_saver.h"
 #include "output/letter_case.h"
 #include "replay/supervisor.h"
-#include "scope/topic_set.h"
+#include "util/topic_set.h"
 
 enum krc_run_state {
     KRC_RUN_GOES_ON,

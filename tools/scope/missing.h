@@ -4,7 +4,7 @@
 
 #include <krc-admin.h>
 
-#include "scope/topic_set.h"
+#include "util/topic_set.h"
 
 /* Where the topics were looked for. */
 struct krc_existing {

@@ -6,7 +6,7 @@
 #define KRC_SCOPE_SCOPE_H
 
 #include "base/arena.h"
-#include "scope/topic_set.h"
+#include "util/topic_set.h"
 
 /* What the caller does with the partitions. */
 enum krc_scope_use {

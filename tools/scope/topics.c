@@ -25,11 +25,7 @@ struct topic_search {
 int krc_is_in_scope(const struct krc_topic_set *topics, const krc_config *config,
                     const struct krc_partition *partition, krc_error *error)
 {
-    bool is_hidden = topics->count == 0
-                         ? krc_has_prefix(partition->topic, "__")
-                         : partition->is_internal && config->exclude_internal_topics &&
-                               !krc_topic_set_has_name(topics, partition->topic);
-    return is_hidden ? 0 : krc_topic_set_has(topics, partition->topic, partition->partition, error);
+    return krc_topic_set_reads(topics, partition, config->exclude_internal_topics, error);
 }
 
 int krc_scope_fail(const struct krc_scope *scope, const krc_error *failure, krc_error *error)

@@ -81,7 +81,7 @@ void krc_restore_free(krc_restore *r)
     krc_restore_free(r->sequel);
     krc_options_free(r->newest_options);
     krc_close(r->logs);
-    krc_topic_filter_close(&r->excluded);
+    krc_topic_set_free(&r->excluded);
     krc_point_marks_free(&r->marks);
     free(r->calls);
     free(r->groups);
@@ -210,7 +210,9 @@ static int plan(krc_restore *r)
                         krc_option_label(r->options, KRC_OPTION_STANDBY),
                         krc_option_label(r->options, KRC_OPTION_STORE));
     r->admin_id = r->admin->id;
-    KRC_TRY(krc_topic_filter_open(&r->excluded, r->options, KRC_OPTION_EXCLUDE, r->error));
+    size_t count;
+    const char *const *excluded = krc_option_values(r->options, KRC_OPTION_EXCLUDE, &count);
+    KRC_TRY(krc_topic_set_add_whole(&r->excluded, excluded, count, r->error));
     KRC_TRY(open_and_plan(r));
     if (r->backup.given_point > 0) {
         KRC_TRY(krc_options_copy(&r->newest_options, r->options, r->error));
@@ -230,7 +232,7 @@ static bool is_restored(const void *restore, const char *topic, int32_t partitio
     bool is_chosen = krc_options_have_selection(r->options)
                          ? krc_options_cover(r->options, topic, partition)
                          : strncmp(topic, "__", 2) != 0;
-    return is_chosen && krc_topic_filter_match(&r->excluded, topic, false, NULL) <= 0;
+    return is_chosen && krc_topic_set_lists(&r->excluded, topic, NULL) <= 0;
 }
 
 /* Without `listeners`, or for a standby, the findings are held back.  Free the plan after an error, too. */

@@ -52,7 +52,7 @@ static int name_unselected_topic(krc_restore *r, const char *topic)
 {
     if (strncmp(topic, "__", 2) != 0 || is_written_by_brokers(topic) ||
         r->backup.archives->count == 0 || krc_options_selection(r->options) != NULL ||
-        krc_topic_filter_match(&r->excluded, topic, false, NULL) > 0)
+        krc_topic_set_lists(&r->excluded, topic, NULL) > 0)
         return KRC_OK;
     return KRC_REPORT(
         r, WARNING, KRC_IN_TOPIC(topic),
@@ -150,22 +150,23 @@ static int check_exclusions(krc_restore *r)
     const struct krc_saved_point *point = &r->backup.point;
     bool lists_all = krc_options_selection(r->options) == NULL;
     for (size_t k = 0; k < r->backup.count; k++)
-        KRC_TRY(krc_topic_filter_match(&r->excluded, r->backup.parts[k].topic, false, r->error));
+        KRC_TRY(krc_topic_set_lists(&r->excluded, r->backup.parts[k].topic, r->error));
     if (!lists_all && point->id == 0)
         return KRC_OK;
     for (size_t i = 0; i < r->excluded.count; i++) {
         int match = 0;
         for (size_t k = 0; match == 0 && k < r->backup.count; k++)
-            match = krc_topic_filter_match_at(&r->excluded, i, r->backup.parts[k].topic, r->error);
+            match = krc_topic_set_match_at(&r->excluded, i, r->backup.parts[k].topic, r->error);
         for (size_t k = 0; match == 0 && k < point->log_count; k++)
-            match = krc_topic_filter_match_at(&r->excluded, i, point->logs[k].topic, r->error);
+            match = krc_topic_set_match_at(&r->excluded, i, point->logs[k].topic, r->error);
         KRC_TRY(match);
         if (match > 0)
             continue;
         krc_error why;
-        int rc = krc_fail(
-            &why, KRC_E_NOT_FOUND, "%s %s matches no topic of the %s: correct it, or leave it out",
-            r->exclude_label, r->excluded.texts[i], lists_all ? "backup" : "restore point");
+        int rc = krc_fail(&why, KRC_E_NOT_FOUND,
+                          "%s %s matches no topic of the %s: correct it, or leave it out",
+                          r->exclude_label, krc_topic_set_name(&r->excluded, i),
+                          lists_all ? "backup" : "restore point");
         if (!r->follows || !krc_input_has_checkpoints(&r->backup))
             return krc_return(rc, &why, r->error);
         KRC_TRY(KRC_REPORT(r, WARNING, KRC_NOWHERE, "%s", why.message));
@@ -182,7 +183,7 @@ static int check_named_parts(krc_restore *r)
          i++) {
         if (has_named(&r->backup, row))
             continue;
-        if (krc_topic_filter_match(&r->excluded, row->topic, false, NULL) > 0)
+        if (krc_topic_set_lists(&r->excluded, row->topic, NULL) > 0)
             return krc_fail(r->error, KRC_E_NOT_FOUND,
                             "topic %s is named, but %s leaves it out: drop one of the two",
                             row->topic, krc_option_label(r->options, KRC_OPTION_EXCLUDE));

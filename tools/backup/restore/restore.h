@@ -27,7 +27,7 @@
 #define KRC_BACKUP_RESTORE_RESTORE_H
 
 #include "admin/handle.h"
-#include "admin/topic_filter.h"
+#include "util/topic_set.h"
 #include "backup/restore/cursor.h"
 #include "backup/restore/point_marks.h"
 #include "backup/restore/saved.h"
@@ -172,7 +172,7 @@ struct krc_restore {
     /* The entry that names the interrupted restore's point, or NULL.  This field and `excluded` are
      * valid only while the plan is made. */
     const struct krc_point_mark_row *resumed;
-    struct krc_topic_filter excluded;
+    struct krc_topic_set excluded;
     struct krc_restore_input backup;
     struct krc_findings findings;
     /* Findings that are withheld from the application, because this plan is discarded if the record

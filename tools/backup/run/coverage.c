@@ -21,25 +21,26 @@ int krc_coverage_open(struct krc_coverage *c, const krc_config *config, const kr
     *c = (struct krc_coverage){.skips_internal = config->exclude_internal_topics,
                                .exclude_label = krc_option_label(options, KRC_OPTION_EXCLUDE)};
     pthread_mutex_init(&c->mutex, NULL);
-    KRC_TRY(krc_topic_filter_open(&c->included, options, KRC_OPTION_TOPIC, error));
-    return krc_topic_filter_open(&c->excluded, options, KRC_OPTION_EXCLUDE, error);
+    size_t count;
+    const char *const *topics = krc_option_values(options, KRC_OPTION_TOPIC, &count);
+    KRC_TRY(krc_topic_set_add_whole(&c->included, topics, count, error));
+    topics = krc_option_values(options, KRC_OPTION_EXCLUDE, &count);
+    return krc_topic_set_add_whole(&c->excluded, topics, count, error);
 }
 
 void krc_coverage_close(struct krc_coverage *c)
 {
-    krc_topic_filter_close(&c->included);
-    krc_topic_filter_close(&c->excluded);
+    krc_topic_set_free(&c->included);
+    krc_topic_set_free(&c->excluded);
     pthread_mutex_destroy(&c->mutex);
 }
 
 int krc_covers(struct krc_coverage *c, const char *topic, bool is_internal, krc_error *error)
 {
+    const struct krc_partition partition = {.topic = topic, .is_internal = is_internal};
     pthread_mutex_lock(&c->mutex);
-    int included =
-        c->included.count == 0
-            ? !krc_has_prefix(topic, "__")
-            : krc_topic_filter_match(&c->included, topic, is_internal && c->skips_internal, error);
-    int excluded = included > 0 ? krc_topic_filter_match(&c->excluded, topic, false, error) : 0;
+    int included = krc_topic_set_reads(&c->included, &partition, c->skips_internal, error);
+    int excluded = included > 0 ? krc_topic_set_lists(&c->excluded, topic, error) : 0;
     pthread_mutex_unlock(&c->mutex);
     KRC_TRY(excluded);
     return excluded > 0 ? 0 : included;
@@ -81,10 +82,10 @@ static const char *find_idle_exclusion(struct krc_coverage *c, const krc *handle
         pthread_mutex_lock(&c->mutex);
         for (size_t k = 0; !matches && krc_source_partition(handle, k, &p); k++)
             matches =
-                p.partition == 0 && krc_topic_filter_match_at(&c->excluded, i, p.topic, NULL) != 0;
+                p.partition == 0 && krc_topic_set_match_at(&c->excluded, i, p.topic, NULL) != 0;
         pthread_mutex_unlock(&c->mutex);
         if (!matches)
-            return c->excluded.texts[i];
+            return krc_topic_set_name(&c->excluded, i);
     }
     return NULL;
 }
@@ -122,7 +123,7 @@ static bool selects_any(struct krc_coverage *c, size_t i,
     pthread_mutex_lock(&c->mutex);
     for (size_t k = 0; !result && k < found->count; k++)
         result = found->list[k].partition == 0 &&
-                 krc_topic_filter_match_at(&c->included, i, found->list[k].topic, NULL) != 0;
+                 krc_topic_set_match_at(&c->included, i, found->list[k].topic, NULL) != 0;
     pthread_mutex_unlock(&c->mutex);
     return result;
 }
@@ -136,8 +137,8 @@ int krc_coverage_check(struct krc_coverage *c, const struct krc_covered_partitio
                  "%s %s matches no topic that the cluster shows", c->exclude_label,
                  found->idle_exclusion);
     for (size_t i = 0; i < c->included.count; i++) {
-        const char *text = c->included.texts[i];
-        bool is_name = c->included.patterns[i] == NULL;
+        const char *text = krc_topic_set_name(&c->included, i);
+        bool is_name = text[0] != '^';
         if (selects_any(c, i, found) ||
             (is_name ? krc_covers(c, text, false, NULL) == 0 : may_come))
             continue;

@@ -6,12 +6,13 @@
 
 #include <pthread.h>
 
-#include "admin/topic_filter.h"
+#include "admin/options.h"
+#include "util/topic_set.h"
 #include "base/findings/findings.h"
 #include "base/partition_map.h"
 
 struct krc_coverage {
-    struct krc_topic_filter included, excluded;
+    struct krc_topic_set included, excluded;
     const char *exclude_label;
     bool skips_internal;
     /* Guards the filters, because matching a pattern changes the pattern's state. */

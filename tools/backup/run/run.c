@@ -225,7 +225,8 @@ static int configure_backup(struct backup_run *run, krc_error *error)
                                                 {"commit.to.group", "false"},
                                                 {"strict", "true"}};
     static const char *const all_topics[] = {"^"};
-    const struct krc_topic_filter *included = &run->coverage.included;
+    size_t count;
+    const char *const *topics = krc_option_values(run->options, KRC_OPTION_TOPIC, &count);
     for (size_t i = 0; i < sizeof properties / sizeof *properties; i++)
         KRC_TRY(krc_config_set(run->config, properties[i][0], properties[i][1], error));
     run->supervisor = (struct krc_supervisor){.continues = continues_history,
@@ -242,8 +243,8 @@ static int configure_backup(struct backup_run *run, krc_error *error)
     run->config->caught_up = NULL; /* its argument would not be the application's */
     run->config->findings = run->outcome.findings;
     if (run->replay.join) {
-        run->replay.topics = included->count > 0 ? included->texts : all_topics;
-        run->replay.topic_count = included->count > 0 ? included->count : 1;
+        run->replay.topics = count > 0 ? topics : all_topics;
+        run->replay.topic_count = count > 0 ? count : 1;
     }
     return KRC_OK;
 }

@@ -1,10 +1,11 @@
 /* Parses the topics and partitions that a user selects, and matches partitions against them. */
-#include "scope/topic_set.h"
+#include "util/topic_set.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/bytes.h"
 #include "base/names.h"
 #include "base/pattern.h"
 #include "base/vec.h"
@@ -185,6 +186,23 @@ int krc_topic_set_has(const struct krc_topic_set *set, const char *topic, int32_
          i = next_entry_for(set, i))
         rc = entry_has(&set->topics[i], topic, partition, error);
     return rc;
+}
+
+int krc_topic_set_reads(const struct krc_topic_set *set, const struct krc_partition *partition,
+                        bool hides_internal, krc_error *error)
+{
+    bool is_hidden = set->count == 0 ? krc_has_prefix(partition->topic, "__")
+                                     : partition->is_internal && hides_internal &&
+                                           !krc_topic_set_has_name(set, partition->topic);
+    return is_hidden ? 0 : krc_topic_set_has(set, partition->topic, partition->partition, error);
+}
+
+int krc_topic_set_match_at(const struct krc_topic_set *set, size_t i, const char *topic,
+                           krc_error *error)
+{
+    const struct krc_topic_entry *entry = &set->topics[i];
+    return entry->pattern != NULL ? krc_pattern_match(entry->pattern, topic, error)
+                                  : strcmp(entry->name, topic) == 0;
 }
 
 int krc_topic_set_mark(const struct krc_topic_set *set, const char *topic, int32_t partition,

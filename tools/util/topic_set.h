@@ -2,8 +2,8 @@
  * The topics and partitions that a user selects: names, regular expressions with a leading ^, and
  * lists of partitions such as "0,2-4".  Only one thread may match at a time.
  */
-#ifndef KRC_SCOPE_TOPIC_SET_H
-#define KRC_SCOPE_TOPIC_SET_H
+#ifndef KRC_UTIL_TOPIC_SET_H
+#define KRC_UTIL_TOPIC_SET_H
 
 #include "base/partition_map.h"
 
@@ -37,6 +37,22 @@ void krc_topic_set_free(struct krc_topic_set *set);
 /* Returns 1 if the set selects the partition, or else 0. */
 int krc_topic_set_has(const struct krc_topic_set *set, const char *topic, int32_t partition,
                       krc_error *error) KRC_MUST_USE;
+
+/* Returns 1 if a run with this set reads the partition, or else 0.  An empty set leaves out the topics
+ * named __*, and with `hides_internal`, a regular expression leaves out Kafka's internal topics. */
+int krc_topic_set_reads(const struct krc_topic_set *set, const struct krc_partition *partition,
+                        bool hides_internal, krc_error *error) KRC_MUST_USE;
+
+/* Returns 1 if the name or regular expression of the i-th entry matches the topic, or else 0. */
+int krc_topic_set_match_at(const struct krc_topic_set *set, size_t i, const char *topic,
+                           krc_error *error) KRC_MUST_USE;
+
+/* Returns 1 if an entry matches the topic, or else 0.  So an empty set of exclusions excludes nothing. */
+static inline int krc_topic_set_lists(const struct krc_topic_set *set, const char *topic,
+                                      krc_error *error)
+{
+    return set->count > 0 ? krc_topic_set_has(set, topic, 0, error) : 0;
+}
 
 /* Sets found[i] if the i-th entry selects the partition. */
 int krc_topic_set_mark(const struct krc_topic_set *set, const char *topic, int32_t partition,
