@@ -26,7 +26,7 @@ class Status:
 
 
 OK = Status("OK", (0,))  # and the run is silent, unless the row expects a warning
-LOST = Status("LOST", (3,), r"\blost\b|LostError|KRC_E_LOST")
+LOST = Status("LOST", (3,), r"\blost\b|LostError|KRC_E_LOST|before they were saved")
 INCOMPLETE = Status("INCOMPLETE", (3,))
 FAILED = Status("FAILED", (1,))
 REFUSED = Status("REFUSED", (1,), "KRC_E_MISMATCH|MismatchError")

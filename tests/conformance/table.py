@@ -123,8 +123,7 @@ ROWS = [
     Row("group-offset", "Without a position in its output, a member starts at the group's offset.",
         NO_BACKUP_START, Create(), Write("a0:0-99"), SetGroup("a0:60"),
         Run(OK, "a0:60-99")
-        .but("replay alone, table", "it uses a group's offsets only as a member", records="a0:0-99")
-        .but("replay alone python", "Python logs the note of that as a warning", says="group"),
+        .but("replay alone, table", "it uses a group's offsets only as a member", records="a0:0-99"),
         Write("a0:100-104"),
         Run(OK, "a0:60-104")
         .but("replay alone", "it has started at the beginning", records="a0:0-104")),
