@@ -97,9 +97,13 @@ LESS_OPTIMISED := $(addprefix cmd/,common metrics offsets views) \
                   $(addprefix tools/,admin archive/s3 backup migrate/translate)
 # Every consumer links these, and they do nothing for each record, so they are optimised for size.
 SMALL := consumer/config kafka/security store
+# So are these files, which run only when a run ends, stalls or meets a new broker.
+SMALL_FILES := $(addprefix consumer/source/,cluster_blocked ending giving_up stuck stuck_log stuck_search) \
+               $(addprefix kafka/cluster/,fetch/stalled metadata/cluster_ids metadata/txn_lookup)
 ifeq ($(VARIANT)$(filter -O%,$(CFLAGS)),release)
 $(LESS_OPTIMISED:%=$(BUILD)/%/%.o): ALL_CFLAGS += -O1
 $(SMALL:%=$(BUILD)/%/%.o): ALL_CFLAGS += -Os
+$(SMALL_FILES:%=$(BUILD)/%.o): ALL_CFLAGS += -Os
 # This one copies every byte that arrives over TLS, and -Os would replace memcpy with a slower instruction.
 $(BUILD)/kafka/security/openssl.o: ALL_CFLAGS += -O2
 endif
@@ -111,7 +115,7 @@ $(BUILD)/base/crc32c.o: $(BUILD)/crc32c_table.h
 $(BUILD)/base/crc32c.o: ALL_CFLAGS += -I$(BUILD)
 
 # What is built again when an option changes.  Each program depends on one of the two libraries.
-COMPILING := $(CC) $(filter-out -Werror,$(ALL_CFLAGS)) $(LIGHT_DEBUG) $(LESS_OPTIMISED) $(SMALL)
+COMPILING := $(CC) $(filter-out -Werror,$(ALL_CFLAGS)) $(LIGHT_DEBUG) $(LESS_OPTIMISED) $(SMALL) $(SMALL_FILES)
 LINKING   := $(AR) $(ALL_LDFLAGS) $(LIBS) $(LIB_SRC) $(CMD_SRC)
 $(foreach name,COMPILING LINKING $(USER_OPTIONS),$(eval $(call remember,$(name))))
 $(OPTIONS)/COMPILING: | $(USER_OPTIONS:%=$(OPTIONS)/%)
