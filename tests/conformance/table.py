@@ -28,7 +28,6 @@ ONLY_ARCHIVES = Only("replay", "readers and backups continue in a recreated topi
 
 STUCK = ("transaction.stuck.ms=1000", "window.wait.ms=1000")
 CONSUMERS_WAIT = "a consumer waits for its topics, and then reports an incomplete end"
-MEMBERS_CHECK = "a member checks its named topics before it joins, and changes nothing"
 BACKUP_FAILS = "a backup that has not saved a partition has failed"
 
 
@@ -123,7 +122,7 @@ ROWS = [
     Row("group-offset", "Without a position in its output, a member starts at the group's offset.",
         NO_BACKUP_START, Create(), Write("a0:0-99"), SetGroup("a0:60"),
         Run(OK, "a0:60-99")
-        .but("replay alone, table", "it uses a group's offsets only as a member", records="a0:0-99"),
+        .but("replay alone, table", "only a member uses the group's offsets", records="a0:0-99"),
         Write("a0:100-104"),
         Run(OK, "a0:60-104")
         .but("replay alone", "it has started at the beginning", records="a0:0-104")),
@@ -329,7 +328,7 @@ ROWS = [
         NO_LIST, Create("a"), Write("a0:0-9"),
         Run(INCOMPLETE, "a0:0-9", topics="a b", timeout=8, says=r"\bb\b")
         .but("backup", BACKUP_FAILS, status=FAILED)
-        .but("member backup", MEMBERS_CHECK, status=FAILED, records=""),
+        .but("member backup", "it checks its named topics before it joins", records=""),
         Create("b"), Write("b0:0-4"),
         Run(OK, "a0:0-9 b0:0-4", topics="a b")),
 
