@@ -16,7 +16,8 @@ enum { GROUP_COMMITS_APART_MS = 500, GROUP_RETRY_MS = 5000 };
 static struct krc_topic *topic_to_note(const struct krc_partition_writer *w)
 {
     struct krc_cluster *cluster = &w->client->cluster;
-    if (w->confirmed.offset == w->noted_offset || w->rc == KRC_E_FENCED)
+    if (w->confirmed.offset == w->noted_offset || w->rc == KRC_E_FENCED ||
+        krc_writer_has_lost_topic(w))
         return NULL;
     struct krc_topic *topic =
         krc_topic_with_partition(&cluster->metadata, w->place.topic, w->place.partition);
