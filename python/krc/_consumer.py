@@ -341,6 +341,13 @@ class Consumer(Handle):
         self._call_assigned(lib.krc_resume, topic, partition)
 
     @exclusive
+    def swap_timeout(self, timeout_ms: int) -> int:
+        """Replaces "default.api.timeout.ms" for later calls, and returns the previous value.  That
+        does not change when a run with an end gives up on its cluster."""
+        with self._use() as handle:
+            return int(lib.krc_swap_timeout(handle, integer(timeout_ms, 32)))
+
+    @exclusive
     def set_max_poll_records(self, records: int) -> None:
         """Changes "max.poll.records" for the following polls."""
         lib.krc_set_max_poll_records(self._open_handle(), integer(records, 32))

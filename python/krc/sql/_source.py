@@ -18,7 +18,6 @@ from .. import (
     errors,
     resolve_properties,
 )
-from .._native import lib
 from ._failures import Doubt
 from ._marks import Identity, identity_of
 from ._tables import Place
@@ -82,8 +81,7 @@ class Source:
     def shorten_calls(self, consumer: Consumer) -> None:
         """This does not change when the run gives up."""
         if self._settings["default.api.timeout.ms"] == "60000":
-            with consumer._use() as handle:
-                lib.krc_swap_timeout(handle, GROUP_TIMEOUT_MS)
+            consumer.swap_timeout(GROUP_TIMEOUT_MS)
 
     def _has_chosen_merging(self) -> bool:
         """A file's 0 looks like the default."""

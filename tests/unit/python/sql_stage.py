@@ -143,6 +143,9 @@ class Reader(Client):
         super().__init__(stage, properties)
         self.options, self.paused, self.failed, stage.reader = options, set(), set(), self
 
+    def swap_timeout(self, timeout_ms):
+        self.timeout_ms = timeout_ms
+
     def subscribe(self, topics, start, until):
         self.at = {place: start for place in self.stage.ends if place[0] in topics}
 
@@ -274,7 +277,6 @@ class Stage:
         patch(_consumer, "open_stack", lambda connect: connect())
         patch(_consumer, "open_async_stack", lambda connect, wait: wait(connect))
         patch(_source, "Consumer", lambda given, **_: Scout(self, given))
-        patch(_source.Source, "shorten_calls", lambda *_: None)
         patch(_watchdog.Watchdog, "__enter__", lambda _: None)
         for module in _bad_records, _group, _run, _start:
             patch(module, "time", SimpleNamespace(monotonic=lambda: self.now, sleep=self.sleep))

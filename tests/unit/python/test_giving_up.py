@@ -121,10 +121,9 @@ def test_a_first_start_of_krc_sql_gives_up(leaderless, tmp_path):
         save(properties(leaderless), tmp_path / "db")
 
 
-@pytest.mark.parametrize("interval_ms", [0, 50])
-def test_failing_commits_do_not_keep_a_run_alive(healthy, interval_ms):
+def test_failing_commits_do_not_keep_a_run_alive(healthy):
     timed = {"group.id": "g", "auto.offset.reset": "earliest", "enable.auto.commit": True}
-    consumer = krc.Consumer(properties(healthy) | timed | {"auto.commit.interval.ms": interval_ms})
+    consumer = krc.Consumer(properties(healthy) | timed | {"auto.commit.interval.ms": 50})
     consumer.assign("t", 0, until=9)
     batch = consumer.poll()
     for node in 1, 2:

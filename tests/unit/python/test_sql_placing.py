@@ -32,6 +32,7 @@ def test_the_policy_chooses_only_the_first_start(stage, policy, later):
     properties = stage.open().reader.properties
     assert (properties["auto.offset.reset"], properties["commit.manual"]) == (later, True)
     assert "default.api.timeout.ms" not in properties  # it says when the run gives up
+    assert stage.reader.timeout_ms == 5000
 
 
 def test_nothing_but_the_rows_of_one_group_may_keep_offsets(stage):
