@@ -37,5 +37,5 @@ reads "$all" -g third
 
 run 1 read -d "$LOGS" -t txns:0 --store "$db" -X commit.to.group=true
 said 'commit.to.group has no group to commit to'
-run 1 replay -d "$LOGS" -t txns:0 --to "$dir/copy" -X commit.to.group=true
+run 2 replay -d "$LOGS" -t txns:0 --to "$dir/copy" -X commit.to.group=true
 said 'commit.to.group has no group to commit to'
