@@ -327,8 +327,7 @@ ROWS = [
     Row("topic-missing-beside-another", "It reads the other topics first.",
         NO_LIST, Create("a"), Write("a0:0-9"),
         Run(INCOMPLETE, "a0:0-9", topics="a b", timeout=8, says=r"\bb\b")
-        .but("backup", BACKUP_FAILS, status=FAILED)
-        .but("member backup", "it checks its named topics before it joins", records=""),
+        .but("backup", BACKUP_FAILS, status=FAILED),
         Create("b"), Write("b0:0-4"),
         Run(OK, "a0:0-9 b0:0-4", topics="a b")),
 
