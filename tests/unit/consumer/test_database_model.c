@@ -31,6 +31,7 @@ static struct model {
     struct reading {
         int pass;      /* each seek and each recreation begins another pass over the partition */
         int64_t start; /* of this pass */
+        bool has_begun; /* this pass has delivered a batch, or the database has its start */
         bool is_record[OFFSETS_MAX], was_durable[OFFSETS_MAX];
     } partitions[PARTITIONS];
     krc_batch *held;       /* it is not saved yet */
@@ -185,6 +186,7 @@ static void begin_pass(int partition, int64_t start)
 {
     m.partitions[partition].pass++;
     m.partitions[partition].start = start;
+    m.partitions[partition].has_begun = start >= 0;
 }
 
 static void recreate(void)
@@ -204,11 +206,15 @@ static void recreate(void)
 
 /* ---- The application ------------------------------------------------------------------------- */
 
+/* Until a pass has begun, a start at the log start follows the records that are deleted. */
 static void note_starts(void)
 {
-    for (int i = 0; i < PARTITIONS && !m.was_recreated; i++)
-        if (m.partitions[i].start < 0)
-            m.partitions[i].start = position(i).read.from;
+    for (int i = 0; i < PARTITIONS && !m.was_recreated; i++) {
+        struct reading *reading = &m.partitions[i];
+        int64_t from = position(i).read.from;
+        if (reading->start < 0 || (!reading->has_begun && from > reading->start))
+            reading->start = from;
+    }
 }
 
 static void finish_void_batch(void)
@@ -323,6 +329,7 @@ static void note_delivery(void)
     krc_batch_info(m.held, &info);
     struct reading *reading = &m.partitions[info.partition];
     say(" got(%d:%lld)", (int)info.partition, (long long)info.next_offset);
+    reading->has_begun = true;
     if (m.was_recreated && reading->start < 0 && is_of_present_topic(m.held))
         reading->start = first_offset_of(m.held, info.records);
 }
@@ -379,6 +386,8 @@ static void check_group(void)
         int64_t stored = durable_offset(i), sent = group_offset(i);
         if (stored >= 0)
             m.partitions[i].was_durable[stored] = true;
+        if (stored >= 0 && m.partitions[i].pass == 0)
+            m.partitions[i].has_begun = true;
         require(sent < 0 || m.partitions[i].was_durable[sent],
                 "the group has an offset that the database has not committed", i, sent);
     }
