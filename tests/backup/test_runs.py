@@ -224,6 +224,17 @@ def test_a_run_never_waits_for_a_topic_that_is_deleted_meanwhile(s):
     s.check_restore()
 
 
+def test_a_named_topic_is_never_lost_in_silence(s):
+    """It may be deleted before the run has learnt where it ends."""
+    for responses in range(2, 44, 2):
+        s.archive = s.folder / f"archive{responses}"
+        s.cluster.create("c")
+        s.cluster.produce(("c", 0))
+        words = s.backup_words("-ta", "-tc", *SHORT_PAUSES)
+        done = s.trapped(words, responses, lambda: s.cluster.delete("c"))
+        assert done.returncode != 0 or s.files("c-0/*"), (responses, done)
+
+
 def test_status_demands_a_recent_run_even_if_nothing_has_changed(s):
     assert krc("status", s.archive, status=1).stderr
     s.archive.mkdir()

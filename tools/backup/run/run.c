@@ -37,6 +37,7 @@ struct backup_run {
     struct krc_confirmation confirmed;
     int64_t earlier_records, records; /* of the rounds before; of this one */
     bool has_failure;                 /* of this round, among the findings */
+    bool has_round_failed;
     atomic_bool has_failed_match;
 };
 
@@ -126,6 +127,7 @@ static int run_round(struct backup_run *run, struct krc_backup_round *round)
     run->earlier_records += run->records;
     run->records = 0;
     int rc = krc_back_up(run->config, &run->replay, round, &error);
+    run->has_round_failed = rc < 0;
     if (rc < 0 && !run->has_failure && !(rc == KRC_E_INTERRUPTED && run->replay.follow))
         krc_findings_add_error(run->outcome.findings, &error);
     return rc;
@@ -140,6 +142,25 @@ static void pause_member(const struct backup_run *run, int waits)
         nanosleep(&(struct timespec){.tv_nsec = PAUSE_STEP_MS * 1000000L}, NULL);
 }
 
+/*
+ * The next round leaves out the topics that are gone, and forgets this round's failures.  To a pattern,
+ * such a topic is like one that was deleted before the run.  But a topic that the user has named
+ * would have failed that run.
+ */
+static void report_unsaved_names(struct backup_run *run, const struct krc_covered_partitions *now)
+{
+    const struct krc_topic_set *selected = &run->coverage.included;
+    for (size_t i = 0; i < selected->count; i++) {
+        const char *topic = krc_topic_set_name(selected, i);
+        if (!krc_covered_keeps(&run->covered, now, topic) &&
+            krc_partition_map_find(&now->by_name, topic, 0) == NULL)
+            krc_tell(run->outcome.findings, KRC_FOUND_END_NOT_REACHED, KRC_IN_TOPIC(topic),
+                     "topic %s was deleted or hidden during the run, so its newest records may not "
+                     "be saved; if it is gone for good, no longer name it",
+                     topic);
+    }
+}
+
 /* After a round without a proven point: whether another one is worth it. */
 static bool prepare_retake(struct backup_run *run, bool may_do_better)
 {
@@ -150,6 +171,8 @@ static bool prepare_retake(struct backup_run *run, bool may_do_better)
         krc_covered_free(&now);
         return false;
     }
+    if (run->has_round_failed)
+        report_unsaved_names(run, &now);
     krc_outcome_retake(&run->outcome, &run->covered, &now);
     krc_covered_free(&run->covered);
     run->covered = now;
