@@ -366,6 +366,7 @@ EXCUSED = dict.fromkeys(ONLY_LOOK.split(), "it changes neither a position nor an
     "set_max_poll_records": "it only sizes batches, as in each run of test_sql_model.py",
     "krc_swap_stats": "it only chooses where metrics are counted",
     "krc_swap_timeout": "it only limits waits",
+    "swap_timeout": "it only limits waits",
     "krc_wakeup": "it only ends a wait, and the model's krc_stop calls it",
     "krc_open_embedded": "its loop makes the same steps as krc_poll: test_embedded.c",
 }
