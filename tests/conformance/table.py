@@ -98,7 +98,8 @@ ROWS = [
 
     Row("retention-at-first-fetch", "Retention just after the look-up of the start is no loss.",
         Create(), Write("a0:0-4 a0:5-19"),
-        Run(OK, "a0:5-19", meanwhile=[Before("Fetch"), Expire("a0:0-4")]),
+        Run(OK, "a0:5-19", meanwhile=[Before("Fetch"), Expire("a0:0-4")])
+        .but("sql", "it stores its first start before it fetches", status=LOST, says="0 to 4"),
         Verify(0)),
 
     Row("retention-at-stored-offset", "At a stored offset, that same race is a loss.",
