@@ -178,7 +178,6 @@ KRC_COLD int krc_follow_wait(krc *handle, krc_error *error)
     const struct krc_wait wait = wait_of(handle);
     if (!krc_judge_wait(&handle->ending, &wait))
         return KRC_OK;
-    bool has_started = handle->client->cluster.metadata.generation > 0;
     krc_report_giving_up(&handle->ending, &wait);
     for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
         if (a->state != KRC_ASSIGNED_DONE && !a->paused && a->until != KRC_NO_END)
@@ -188,7 +187,6 @@ KRC_COLD int krc_follow_wait(krc *handle, krc_error *error)
         close_run(handle);
         handle->end.step = KRC_RUN_FAILS;
     }
-    if (!has_started)
-        return krc_explain_wait(&handle->ending, &wait, error);
+    KRC_TRY(krc_check_started(&handle->ending, error));
     return krc_is_at_end(handle) ? krc_follow_end(handle, error) : KRC_OK;
 }

@@ -251,7 +251,8 @@ struct krc_message {
  * As the timeout of krc_read, makes it return 0 once each partition has reached the end that it had
  * when this catching up began.  Paused and revoked partitions do not count, and a member first waits
  * for its assignment, which may be empty.  If krc_stop or krc_wakeup comes first, krc_read returns
- * KRC_E_INTERRUPTED.  If records are left out, it returns KRC_E_INCOMPLETE, as for KRC_PRESENT_END.
+ * KRC_E_INTERRUPTED.  If records are left out, it returns KRC_E_INCOMPLETE, and if the cluster has
+ * never responded, KRC_E_TIMEOUT, as for KRC_PRESENT_END.
  *
  * Reading does not end there, so a result of 0 commits nothing yet.  If you close the consumer next,
  * call krc_commit or krc_leave first to learn whether the commit succeeds.

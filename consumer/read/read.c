@@ -163,10 +163,13 @@ KRC_COLD static int interrupt_catching_up(krc *handle, krc_error *error)
 /* The application may exit at the error, so a commit comes first, unless the brokers are silent. */
 KRC_COLD static int finish_catching_up(krc *handle, krc_error *error)
 {
-    bool commits = handle->end.shortfall.causes > 0 && krc_commits_by_itself(handle) &&
-                   !handle->reader.catching_up.has_timed_out;
+    bool has_timed_out = handle->reader.catching_up.has_timed_out;
+    bool commits =
+        handle->end.shortfall.causes > 0 && krc_commits_by_itself(handle) && !has_timed_out;
     krc_end_catching_up(handle);
     int verdict = krc_take_verdict(handle, error);
+    if (has_timed_out)
+        KRC_TRY(krc_check_started(&handle->ending, error));
     krc_error failure;
     int rc = commits ? krc_commit_finished(handle, &failure) : KRC_OK;
     return rc < 0 ? krc_return(rc, &failure, error) : verdict;

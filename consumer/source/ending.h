@@ -90,6 +90,9 @@ bool krc_judge_wait(struct krc_ending *end, const struct krc_wait *wait);
 /* Reports a cause of missing records. */
 void krc_report_giving_up(const struct krc_ending *end, const struct krc_wait *wait);
 
+/* Fails with KRC_E_TIMEOUT if the run has given up on a cluster that has never responded. */
+int krc_check_started(const struct krc_ending *end, krc_error *error);
+
 /* Returns KRC_E_TIMEOUT, with what the brokers have failed to do. */
 int krc_explain_wait(const struct krc_ending *end, const struct krc_wait *wait, krc_error *error);
 

@@ -123,6 +123,11 @@ int krc_explain_wait(const struct krc_ending *end, const struct krc_wait *wait, 
                     causes[0] != '\0' ? ": " : "", causes);
 }
 
+int krc_check_started(const struct krc_ending *end, krc_error *error)
+{
+    return has_started(end) ? KRC_OK : krc_explain_wait(end, &(struct krc_wait){0}, error);
+}
+
 void krc_report_giving_up(const struct krc_ending *end, const struct krc_wait *wait)
 {
     const struct krc_topic_partition *place = wait->partitions == 1 ? wait->first : NULL;

@@ -29,8 +29,8 @@ static struct model {
     enum fault fault;
     int64_t countdown; /* how many chances for that fault pass before it strikes */
     struct reading {
-        int pass;      /* each seek and each recreation begins another pass over the partition */
-        int64_t start; /* of this pass */
+        int pass;       /* each seek and each recreation begins another pass over the partition */
+        int64_t start;  /* of this pass */
         bool has_begun; /* this pass has delivered a batch, or the database has its start */
         bool is_record[OFFSETS_MAX], was_durable[OFFSETS_MAX];
     } partitions[PARTITIONS];
