@@ -13,7 +13,7 @@
 #include "base/uuid.h"
 #include "base/vec.h"
 
-struct krc_counted_topic {
+struct krc_known_topic {
     const char *name;
     struct krc_uuid id;
     int32_t partitions; /* 0: no point of this run has had it */
@@ -28,19 +28,18 @@ static int count_topic(struct krc_known_topics *c, const char *name, krc_error *
         return (int)*index;
     KRC_TRY(KRC_GROW(c->topics, c->count, error));
     KRC_TRY(krc_arena_keep(&c->names, &name, name, error));
-    c->topics[c->count] = (struct krc_counted_topic){.name = name};
+    c->topics[c->count] = (struct krc_known_topic){.name = name};
     KRC_TRY(krc_partition_map_add(&c->by_name, name, 0, c->count, error));
     return (int)c->count++;
 }
 
-static bool is_expected(const struct krc_known_topics *c, const struct krc_counted_topic *t)
+static bool is_expected(const struct krc_known_topics *c, const struct krc_known_topic *t)
 {
     return c->expects != NULL && c->expects(c->arg, t->name, false);
 }
 
 /* So the point gets a doubt. */
-static bool is_hidden_and_needed(const struct krc_known_topics *c,
-                                 const struct krc_counted_topic *t)
+static bool is_hidden_and_needed(const struct krc_known_topics *c, const struct krc_known_topic *t)
 {
     return t->state == TOPIC_HIDDEN && (t->partitions > 0 || is_expected(c, t));
 }
@@ -56,7 +55,7 @@ int krc_known_topics_count(struct krc_known_topics *c, const struct krc_saved_po
         const struct krc_point_log *log = &point->logs[i];
         int index = count_topic(c, log->topic, error);
         KRC_TRY(index);
-        struct krc_counted_topic *t = &c->topics[index];
+        struct krc_known_topic *t = &c->topics[index];
         t->state = TOPIC_IN_POINT;
         if (log->partition < t->partitions && krc_same_or_unknown(&t->id, &log->topic_id))
             continue;
@@ -90,7 +89,7 @@ struct id_search {
 static int read_saved_id(void *arg, size_t index, krc_error *error)
 {
     const struct id_search *s = arg;
-    struct krc_counted_topic *t = &s->known_topics->topics[index];
+    struct krc_known_topic *t = &s->known_topics->topics[index];
     struct krc_buffer text = {0};
     struct krc_json *root = NULL;
     if (t->state != TOPIC_UNEXPLAINED || !krc_uuid_is_zero(&t->id))
@@ -110,7 +109,7 @@ static int read_saved_id(void *arg, size_t index, krc_error *error)
 static enum krc_response_action take_topic_state(struct krc_request *call,
                                                  const struct krc_response *answer, int16_t *code)
 {
-    struct krc_counted_topic *t = call->arg;
+    struct krc_known_topic *t = call->arg;
     struct krc_metadata_response *r = answer->response;
     struct krc_metadata_topic topic;
     struct krc_arena scratch = {0};
@@ -124,7 +123,7 @@ static enum krc_response_action take_topic_state(struct krc_request *call,
     return KRC_RESPONSE_FINAL;
 }
 
-static int ask_topic_state(struct krc_client *client, struct krc_counted_topic *t, krc_error *error)
+static int ask_topic_state(struct krc_client *client, struct krc_known_topic *t, krc_error *error)
 {
     struct krc_metadata_request_topic wanted = {.name = krc_bytes_of(t->name)};
     const struct krc_metadata_request body = {&wanted, .topic_count = 1};
@@ -135,8 +134,7 @@ static int ask_topic_state(struct krc_client *client, struct krc_counted_topic *
 }
 
 /* The point would have it otherwise.  Its settings may be saved already. */
-static bool was_created_meanwhile(const struct krc_known_topics *c,
-                                  const struct krc_counted_topic *t)
+static bool was_created_meanwhile(const struct krc_known_topics *c, const struct krc_known_topic *t)
 {
     return t->state == TOPIC_NOT_SAVED && t->partitions == 0 && is_expected(c, t);
 }
@@ -151,7 +149,7 @@ int krc_known_topics_explain(struct krc_known_topics *c, struct krc_storage *sto
         KRC_TRY(krc_storage_run_each(storage, c->count, read_saved_id,
                                      &(struct id_search){c, storage}, error));
     for (size_t i = 0; i < c->count; i++) {
-        struct krc_counted_topic *t = &c->topics[i];
+        struct krc_known_topic *t = &c->topics[i];
         if (t->state == TOPIC_UNEXPLAINED)
             KRC_TRY(ask_topic_state(client, t, error));
         if (krc_point_find_log(point, t->name, 0) != NULL)

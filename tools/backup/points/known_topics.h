@@ -15,7 +15,7 @@ struct krc_known_topics {
      * callback is set, the ids of deleted topics are recorded too. */
     bool (*expects)(void *arg, const char *topic, bool is_internal);
     void *arg;
-    struct krc_counted_topic *topics;
+    struct krc_known_topic *topics;
     size_t count;
     struct krc_partition_map by_name;
     struct krc_arena names;
