@@ -147,3 +147,40 @@ def test_deserializers(config: Config) -> None:
             consumer.poll(30)
     with pytest.raises(confluent_kafka.KafkaException, match="use DeserializingConsumer"):
         Consumer(config)
+
+
+WORKERS = """
+import concurrent.futures, multiprocessing
+from confluent_kafka import Consumer
+
+def read():
+    with Consumer(config) as consumer:
+        consumer.subscribe(["t"])
+        return consumer.poll(30).value()
+
+def in_worker(function):
+    context = multiprocessing.get_context(sys.argv[1])
+    with concurrent.futures.ProcessPoolExecutor(1, context) as pool:
+        return pool.submit(function).result()
+
+def in_another_worker():
+    return in_worker(read)
+
+if __name__ == "__main__":
+    with multiprocessing.get_context(sys.argv[1]).Pool(1) as pool:
+        print(pool.apply(read), in_worker(in_another_worker))
+"""
+
+
+@pytest.mark.parametrize("method", ["forkserver", "spawn", "fork"])
+@pytest.mark.parametrize("program", ["program.py", "-m program"])
+def test_worker_processes_use_krc(method: str, program: str) -> None:
+    Path("program.py").write_text(START + WORKERS)
+    assert python("-m", "krc.confluent", *program.split(), method) == (0, "b'1' b'1'\n", "")
+
+
+@pytest.mark.parametrize("method", ["forkserver", "spawn"])
+def test_install_reaches_worker_processes_that_do_not_call_it(method: str) -> None:
+    Path("work.py").write_text(START + WORKERS)
+    program = f"{INSTALL}import work\nprint(work.in_worker(work.read))"
+    assert python("-c", program, method) == (0, "b'1'\n", "")

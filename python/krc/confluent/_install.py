@@ -1,9 +1,11 @@
 """Puts krc under confluent-kafka's own classes, so that a program needs no changed line."""
 
 import inspect
+import multiprocessing.util
+import re
 import sys
 import types
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING, Any
 
 import confluent_kafka
@@ -23,6 +25,10 @@ SOURCES = (
 # These keep the old classes, but create no consumer.
 MAKERS = (__name__, "ddtrace.contrib.internal.kafka.patch")
 
+# The commands of a spawned worker and of the fork server, but not of the resource tracker.
+WORKER_COMMAND = re.compile(r"from multiprocessing\.(spawn|forkserver) import ")
+
+start_interpreter = multiprocessing.util.spawnv_passfds
 Bridge = type("Bridge", (Consumer, ORIGINAL), {})
 replacements: dict[type, type] = {ORIGINAL: Consumer}
 
@@ -92,12 +98,26 @@ def replace_by_copy(module: types.ModuleType) -> types.ModuleType:
     return copy
 
 
+def start_interpreter_on_krc(path: Any, args: Sequence[Any], passfds: Sequence[int]) -> int:
+    """A new interpreter must call install() before it imports the program.  multiprocessing has no
+    hook that early: the fork server imports the main module before the preloaded ones."""
+    paths = [one for one in sys.path if isinstance(one, str)]
+    first = f"import sys; sys.path[:] = {paths!a}; import {__package__}; {__package__}.install(); "
+    command = list(args)
+    if "-c" in command and WORKER_COMMAND.search(command[at := command.index("-c") + 1]):
+        command[at] = first + command[at]
+    return start_interpreter(path, command, passfds)
+
+
 def install() -> None:
     """From now on, confluent_kafka.Consumer and the consumers that are built on it use krc.
 
-    Call it before you import a framework.  A module that has imported the old class keeps that
-    class, and a warning names the module.
+    That includes the worker processes that multiprocessing or ProcessPoolExecutor starts.
+
+    Call it before you import a framework or start a process.  A module that has imported the old
+    class keeps that class, and a warning names the module.
     """
+    multiprocessing.util.spawnv_passfds = start_interpreter_on_krc
     for module in filter(None, map(sys.modules.get, SOURCES)):
         found = dict(old_classes(module))
         if found and module not in (confluent_kafka, cimpl):
