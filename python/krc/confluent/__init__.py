@@ -4,6 +4,7 @@
 # _errors.py      krc's errors and events as KafkaError
 # _client.py      the handle, and what polls have to tell; python/cursor.c makes the messages
 # _offsets.py     stored offsets and commits
+# _starts.py      the commit of a start that the next run would choose differently
 # _assignment.py  what is read
 # _group.py       the subscription, and the callbacks of a rebalance
 # _cluster.py     metadata and watermarks

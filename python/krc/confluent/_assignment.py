@@ -132,6 +132,7 @@ class Assignment:
         self.offsets.update([place])
         if place not in self.assigned or (at := self.client.position(place)) is None:  # it is lost
             return
+        self.offsets.starts.before_seek(place)
         if at.position < 0:
             self.offsets.skip_lookup(place)
         self.client.forget_messages([place])

@@ -253,8 +253,8 @@ class Consumer(Base):  # type: ignore[misc]
         asynchronous: bool = True,
     ) -> "Partitions | Any":
         """Returns the partitions of a synchronous commit, and None for an asynchronous one."""
-        commit = self.__offsets.commit_later if asynchronous else self.__offsets.commit_now
-        return self.__client.use(commit, named_offsets(message, offsets))
+        named = named_offsets(message, offsets)
+        return self.__client.use(self.__offsets.commit, named, asynchronous)
 
     def committed(self, partitions: Partitions, timeout: float = -1) -> Partitions:
         """Asks for the group's committed offsets."""

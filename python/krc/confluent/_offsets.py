@@ -28,6 +28,7 @@ from .._native import lib
 from .._partitions import Place, committed_offsets, exact_rows
 from ._client import Client
 from ._errors import kafka_error
+from ._starts import Starts
 
 Offset = tuple[int, str | None, int | None]  # with metadata and leader epoch
 Commit = Mapping[Place, Offset]
@@ -95,6 +96,7 @@ class Offsets:
         self._sent: list[Commit] = []
         self._paused_until = 0.0
         self._timed = _native.StagedCommit()
+        self.starts = Starts(client, self.has_lost, self._disregard_start)
 
     # ---- Positions
 
@@ -102,6 +104,11 @@ class Offsets:
         self.assigned[place] = Progress(start, start)
         if start == OFFSET_STORED:
             self.assigned[place].committed_before = self._committed.pop(place, None)
+            self.starts.add(place)
+
+    def _disregard_start(self, place: Place) -> None:
+        """The program has not made that commit, so it may commit a lower offset after a seek."""
+        self._committed.setdefault(place, -1)
 
     def skip_lookup(self, place: Place) -> None:
         """A seek has come before libkrc has looked up the committed offset, so it never will."""
@@ -110,6 +117,7 @@ class Offsets:
 
     def remove(self, places: Collection[Place]) -> None:
         self.update(places)
+        self.starts.remove(places)
         last = {place: self.assigned[place].stored for place in places}
         for place in places:
             self.assigned[place].stored = NO_OFFSET
@@ -182,6 +190,7 @@ class Offsets:
 
     def begin_history(self, place: Place, left: int | None) -> None:
         """After a truncation, the next commit may be lower.  A seek beyond the end is none."""
+        self.starts.begin_history(place, left is None)
         if left is None:  # one event stands for all partitions of a recreated topic
             self._committed = {at: one for at, one in self._committed.items() if at[0] != place[0]}
         if (progress := self.assigned.get(place)) and left != progress.target:
@@ -230,6 +239,14 @@ class Offsets:
             )
             for place in places
         ]
+
+    def commit(self, named: Commit | None, is_asynchronous: bool) -> list[TopicPartition] | None:
+        """The program's own commit.  The starts come first, because it may crash right after."""
+        self.starts.before_commit()
+        if not is_asynchronous:
+            return self.commit_now(named)
+        self.commit_later(named)
+        return None
 
     def commit_now(self, named: Commit | None) -> list[TopicPartition]:
         commit, objection = self._choose(named, True)

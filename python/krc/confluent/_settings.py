@@ -61,6 +61,12 @@ class Settings:
         has_thread = self.properties["work.between.polls"].lower() == "true"
         self.stages = has_timer and has_thread and not self.has_store
         self.commits_in_python = has_timer and not self.stages
+        # Whether Python commits the starts.  In the other cases libkrc does, or they do not move.
+        reset = self.properties["auto.offset.reset"].lower()
+        self.keeps_starts = not self.has_folders and (
+            reset.startswith("by_duration")
+            or (reset == "latest" and not self.stages and not self.has_store)
+        )
 
     def _callback(self, name: str) -> Callable[..., Any] | None:
         function: Callable[..., Any] | None = self._rest.pop(name, None)

@@ -32,6 +32,7 @@ class Timers:
         self.intervals = {  # 0: never
             self.offsets.commit_by_clock: settings.commit_interval * settings.commits_in_python,
             group.retry_refused: RETRY_INTERVAL,
+            self.offsets.starts.store: RETRY_INTERVAL * settings.keeps_starts,
         }
         if settings.stats_interval:
             from ._statistics import Statistics  # here, because most programs need no JSON
@@ -80,6 +81,7 @@ class Timers:
         self.offsets.advance()
         if self.assignment.unlocated and not self.offsets.is_committing:  # it would wait for that
             self.assignment.locate()
+            self.offsets.starts.store()
 
 
 def keep_time(reference: "weakref.ref[Timers]", alarm: "queue.SimpleQueue[Alarm]") -> None:

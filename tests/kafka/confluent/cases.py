@@ -5,15 +5,18 @@ Without arguments, it lists the protocols and cases.
 
 import base64
 import contextlib
+import importlib
 import json
+import multiprocessing
 import random
 import socket
 import sys
 import tempfile
 import time
 import uuid
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ProcessPoolExecutor, ThreadPoolExecutor
 
+import confluent_kafka
 from confluent_kafka import OFFSET_END, OFFSET_STORED, KafkaError, KafkaException, Producer
 from confluent_kafka import TopicPartition as At
 from relay import Relay
@@ -74,9 +77,9 @@ class Program:
         created.result()
         until(lambda: client.describe_acls(admin.AclBindingFilter(*rule)).result(), nap)
 
-    def produce(self, value):
+    def produce(self, value, partition=0):
         producer = Producer(self.cluster)
-        producer.produce(self.name, value, partition=0, timestamp=EPOCH_MS)
+        producer.produce(self.name, value, partition=partition, timestamp=EPOCH_MS)
         producer.flush()
 
 
@@ -289,6 +292,43 @@ def the_end_is_found_without_reading(program):
             program.produce("new")
             c.resume(places * is_paused)
             say(take(c)[0].offset())
+
+
+@under("eager", "cooperative", "consumer")
+def a_restart_skips_nothing(program):
+    """krc stores the start of the idle partition.  With librdkafka, the program has to."""
+    program.create_topic(2)
+    program.produce("old")
+    config = {"auto.offset.reset": "latest", "enable.auto.commit": False}
+    with program.consumer(config | {"enable.partition.eof": True}) as c:
+        c.subscribe([program.name])
+        say([one.error() for one in take(c, 2)])
+        program.produce("first", 1)
+        say([one.offset for one in c.commit(take(c)[0], asynchronous=False)])
+        if "krc" not in program.library:
+            c.commit(offsets=[At(program.name, 0, 1)], asynchronous=False)
+    for number in range(5):
+        program.produce(f"meanwhile {number}")
+    with program.consumer(config) as c:
+        c.subscribe([program.name])
+        say([one.value() for one in take(c, 5)])
+
+
+@under("eager")
+def worker_processes(program):
+    if "krc" in program.library:
+        importlib.import_module(program.library).install()
+    config = program.cluster | {"group.id": program.name, "auto.offset.reset": "earliest"}
+    for method in "forkserver", "spawn", "fork":
+        with ProcessPoolExecutor(1, multiprocessing.get_context(method)) as pool:
+            module, offset = pool.submit(read_in_worker, config).result()
+        say(method, ("krc" in module) == ("krc" in program.library), offset)
+
+
+def read_in_worker(config):
+    with confluent_kafka.Consumer(config) as c:
+        c.assign([PLAIN])
+        return type(c).__module__, take(c)[0].offset()
 
 
 @under("eager")
@@ -661,7 +701,8 @@ def main(bootstrap, library, protocol, case, sasl_port):
     CASES[protocol, case](Program(bootstrap, library, protocol, sasl_port))
 
 
-if sys.argv[1:]:
-    main(*sys.argv[1:])
-else:
-    print("\n".join(map(" ".join, CASES)))
+if __name__ == "__main__":
+    if sys.argv[1:]:
+        main(*sys.argv[1:])
+    else:
+        print("\n".join(map(" ".join, CASES)))

@@ -383,6 +383,14 @@ class Sequence(Observed):
             self.peer.consumer.close()
 
 
+def commit_missing_ends(group):
+    """Under "latest", only krc would commit the start of a partition without an offset."""
+    with consumer_of("confluent_kafka", group) as c:
+        missing = [place_of(one) for one in c.committed(partitions(PLACES), 60) if one.offset < 0]
+        if ends := [TopicPartition(*place, BOUNDS[place][1]) for place in missing]:
+            c.commit(offsets=ends, asynchronous=False)
+
+
 def main(bootstrap, library, protocol, seed):
     pick = random.Random(f"{protocol} {seed}")
     group = {"bootstrap.servers": bootstrap, "group.id": str(uuid.uuid4())} | PROTOCOLS[protocol]
@@ -401,6 +409,8 @@ def main(bootstrap, library, protocol, seed):
             if protocol != "consumer":
                 config["session.timeout.ms"] = 1000 * MAX_POLL_SECONDS
         say("#", config)
+        if config["auto.offset.reset"] == "latest":
+            commit_missing_ends(group)
         Sequence(library, protocol, group, config, pick).run()
         with consumer_of("confluent_kafka", group) as witness:
             say("  committed", [one.offset for one in witness.committed(partitions(PLACES), 60)])
