@@ -358,7 +358,10 @@ def test_an_exception_or_a_rollback_drops_changes_on_purpose(app, drop):
 
 
 @on(SESSION, CONNECTION)
-def test_a_close_after_an_exception_that_has_left_no_trace_gets_one_warning(app, caplog):
+@pytest.mark.parametrize("drops", [False, True])
+def test_a_close_after_a_caught_exception_needs_expunge_all(app, caplog, drops):
+    """The exception has left no trace by then, so this looks like a forgotten commit."""
+
     def handler(db, batches):
         for n in *numbers(batches), "bad":
             session = db if isinstance(db, Session) else Session(db)
@@ -367,12 +370,37 @@ def test_a_close_after_an_exception_that_has_left_no_trace_gets_one_warning(app,
                 row.n = int(n)
                 session.commit()
             except ValueError:
-                pass
+                if drops:
+                    session.expunge_all()
             finally:
                 session.close()
 
-    app.saves_each_once(handler)
-    assert [message.startswith(__file__) for message in caplog.messages] == [True]
+    if drops:
+        app.saves_each_once(handler)
+    else:
+        with pytest.raises(errors.StateError, match="expunge_all"):
+            app.run(handler)
+        assert app.saved() == [] and app.position() == 0
+    assert not caplog.text
+
+
+@on(SESSION, CONNECTION)
+def test_an_except_block_excuses_no_forgotten_commit(app):
+    def handler(db, batches):
+        for n in numbers(batches):
+            session = db if isinstance(db, Session) else Session(db)
+            try:
+                session.add(Saved(n=n))
+                if n != 3:
+                    session.commit()
+            except ValueError:
+                raise AssertionError from None
+            finally:
+                session.close()
+
+    with pytest.raises(errors.StateError, match="unflushed"):
+        app.run(handler)
+    assert len(app.saved()) == app.position() <= 3
 
 
 @on(CONNECTION)

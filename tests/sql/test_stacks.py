@@ -1,9 +1,11 @@
 """What all stacks have in common: warnings, timeouts, poolers, pools and types."""
 
 import contextlib
+import gc
 import os
 import subprocess
 import sys
+import weakref
 from pathlib import Path
 
 import psycopg2.pool
@@ -187,11 +189,12 @@ def test_an_error_names_only_its_own_cure(app, damage, cure):
 
 @on("postgresql: psycopg")
 @pytest.mark.parametrize("close_returns", [False, True])
-def test_connections_return_to_the_pool_of_psycopg(app, close_returns):
+@pytest.mark.parametrize("passes_getconn", [False, True])
+def test_connections_return_to_the_pool_of_psycopg(app, close_returns, passes_getconn):
     options = {"min_size": 1, "kwargs": {"autocommit": True}, "close_returns": close_returns}
     app.fail_inserts_once("lost")
     with psycopg_pool.ConnectionPool(app.server.url, **options) as pool:
-        app.connect = lambda: pool.getconn()
+        app.connect = pool.getconn if passes_getconn else lambda: pool.getconn()
         app.saves_each_once()
         with pool.connection() as db:
             assert db.autocommit
@@ -218,10 +221,23 @@ def test_the_program_may_return_its_connection_too(app, way):
 
 
 @on("postgresql: psycopg")
-def test_a_connection_that_only_krc_has_stays_open(app, caplog):
-    with psycopg_pool.ConnectionPool(app.server.url, min_size=1) as pool:
-        app.connect = lambda: pool.getconn()
-        app.saves_each_once()
+@pytest.mark.parametrize("passes_getconn", [False, True])
+@pytest.mark.parametrize("reset", [None, lambda db: None], ids=["plain", "reset"])
+def test_a_pool_gets_back_what_krc_has_borrowed_and_replaces_the_rest(
+    app, caplog, passes_getconn, reset
+):
+    def handler(db, batches):
+        used[db.info.backend_pid] = weakref.ref(db)
+        app.save(db, batches)
+
+    used = {}
+    with psycopg_pool.ConnectionPool(app.server.url, min_size=1, reset=reset) as pool:
+        app.connect = pool.getconn if passes_getconn else lambda: pool.getconn()
+        app.saves_each_once(handler)
+        with pool.connection() as db:
+            assert (db.info.backend_pid in used) == passes_getconn
+        gc.collect()
+        assert [bool(db()) for db in used.values()] == [passes_getconn]
     assert not caplog.text
 
 

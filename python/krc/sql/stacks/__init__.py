@@ -13,13 +13,18 @@ from .base import Stack, Wait
 from .library import first_stack, stack_of, unsupported
 
 
+def with_lender(stack: Stack, connect: object) -> Stack:
+    stack.lender = getattr(connect, "__self__", None)
+    return stack
+
+
 def open_stack(connect: Callable[[], Any]) -> Stack:
     if inspect.iscoroutine(db := connect()):
         db.close()  # it is refused below, and Python need not warn as well
-    return stack_of(db, connect)
+    return with_lender(stack_of(db, connect), connect)
 
 
 def open_async_stack(connect: Callable[[], Any], wait: Wait) -> Stack:
     if stack := first_stack("open_async", db := wait(connect), wait):
-        return stack
+        return with_lender(stack, connect)
     raise unsupported(db)

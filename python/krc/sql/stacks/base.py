@@ -5,7 +5,6 @@ import contextlib
 import functools
 import sys
 from collections.abc import Callable, Sequence
-from types import SimpleNamespace
 from typing import Any, NamedTuple
 
 from .._log import Warnings
@@ -25,6 +24,7 @@ class Stack(abc.ABC):
     family: str  # "sqlite", "postgresql" or "mysql"
     placeholder = "%s"  # braces in it stand for the parameter's number
     takes_label = False  # it reaches PostgreSQL, and command() accepts several statements
+    lender: Any = None  # the object of which connect() is a method, such as a pool
 
     def __init__(self, db: Any) -> None:
         self.db = db  # the handler's argument
@@ -133,9 +133,3 @@ def is_named(error: BaseException, *names: str) -> bool:
     """Each driver has classes of its own, but the DB-API prescribes their names."""
     kind: Any = type(error)
     return not names_of_bases(kind).isdisjoint(names)
-
-
-def is_kept_elsewhere(owner: object, attribute: str) -> bool:
-    """Whether anything but this attribute refers to its value."""
-    probe = SimpleNamespace(value=object())
-    return sys.getrefcount(getattr(owner, attribute)) > sys.getrefcount(probe.value)

@@ -4,7 +4,7 @@ import copy
 import sys
 from typing import Any
 
-from .base import Result, Stack, Values, Wait, is_a, is_kept_elsewhere
+from .base import Result, Stack, Values, Wait, is_a
 from .library import Library
 from .postgresql import IDLE, IN_TRANSACTION, cause_in_psycopg, divert_return, is_collision
 
@@ -78,24 +78,25 @@ class Psycopg(Stack):
         if pool is None:
             return self._call(self.db.close)
         self._cursor = None
-        is_kept = is_kept_elsewhere(self, "db")
         try:
             if is_reusable:
                 self._set_autocommit(self._had_autocommit)
             else:
                 self.db.pgconn.finish()
         finally:
-            self._call(pool.putconn, self._stand_in(pool) if is_kept else self.db)
+            if pool is self.lender:
+                self._call(pool.putconn, self.db)
+            else:
+                self._withdraw_from(pool)
 
-    def _stand_in(self, pool: Any) -> object:
-        """The program may still use or return its connection, so that leaves the pool.  The pool
-        gets a closed copy, which it replaces."""
-        method = "_putconn" if hasattr(pool, "_putconn") else "putconn"  # before version 3.2
-        divert_return(self.db, pool, method, self._finish)
+    def _withdraw_from(self, pool: Any) -> None:
+        """The program has borrowed the connection itself, and may still use or return it.  So the
+        pool gets a closed copy, which it replaces."""
+        divert_return(self.db, pool, "_putconn", self._finish)
         closed = copy.copy(self.db)
         closed.pgconn = type(self.db.pgconn).connect_start(b"=")  # a syntax error opens no socket
         closed.pgconn.finish()
-        return closed
+        self._call(pool._putconn, closed, True)  # putconn() would warn of a closed connection
 
     def is_lost(self) -> bool:
         return bool(self.db.broken)

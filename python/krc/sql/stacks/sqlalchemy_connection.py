@@ -32,7 +32,7 @@ class Connection(Stack):
         self._strays = StrayWrites(connection)
 
     def use_warnings(self, warnings: Warnings) -> None:
-        self._warnings = self._observer.warnings = self._strays.warnings = warnings
+        self._warnings = self._strays.warnings = warnings
 
     def prepare(self) -> None:
         self._driver.prepare()

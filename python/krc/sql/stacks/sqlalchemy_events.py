@@ -1,18 +1,16 @@
 """Observes what a handler does on SQLAlchemy's Connection, also through Sessions of its own."""
 
-import dis
 import functools
 import importlib
 import re
 import sys
-import traceback
 import weakref
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from typing import Any
 
 from ... import errors
-from .._log import SAFE, Warnings
+from .._log import SAFE
 
 WRITE = re.compile(
     r"\s*((INSERT|UPDATE|DELETE|MERGE|REPLACE|CALL)\b"
@@ -20,10 +18,6 @@ WRITE = re.compile(
     re.IGNORECASE | re.DOTALL,
 )
 SAVEPOINT = re.compile(r"\s*(SAVEPOINT|RELEASE|ROLLBACK\s+TO)\b.*\s([^\s;]+)", re.IGNORECASE)
-PROBABLY_ON_PURPOSE = (
-    "%s: a Session is closed with unflushed changes, probably after an exception, so they are not "
-    "saved: if that is intended, call its expunge_all() first"
-)
 
 # By Connection.  SQLAlchemy cannot remove a listener while other threads use it, so the two that
 # belong to no single Connection stay, and look their observer up here.
@@ -93,17 +87,6 @@ def expunge(session: Any, objects: Iterable[object]) -> None:
             session.expunge(one)
 
 
-def line_that_may_skip_commit() -> str | None:
-    """Returns the caller of close() if its function has both a commit() and an `except`.  When a
-    `finally` runs, the exception that was caught there has left no other trace."""
-    for frame, line in traceback.walk_stack(sys._getframe()):
-        if frame.f_globals.get("__name__", "").partition(".")[0] not in ("krc", "sqlalchemy"):
-            code = frame.f_code
-            catches = any("EXC_MATCH" in it.opname for it in dis.get_instructions(code))
-            return f"{code.co_filename}:{line}" if catches and "commit" in code.co_names else None
-    return None
-
-
 @dataclass
 class Watch:
     """What is known of one Session since its transaction began."""
@@ -134,8 +117,6 @@ class Savepoint:
 
 
 class Observer:
-    warnings: Warnings
-
     def __init__(self, connection: Any) -> None:
         self._connection = connection
         self.has_disconnected = False
@@ -244,8 +225,6 @@ class Observer:
             return
         if self._writes < writes:
             self._complaint = "closed a Session, which has rolled back its uncommitted changes"
-        elif loses_changes and watch.begun_under is None and (line := line_that_may_skip_commit()):
-            self.warnings.give(PROBABLY_ON_PURPOSE, line)
         elif loses_changes:
             self._complaint = "closed a Session with unflushed changes"
 
@@ -256,5 +235,5 @@ class Observer:
             raise errors.StateError(
                 f"the handler has {self._complaint}: call that Session's commit() first, which "
                 "does not end krc's transaction, or expunge_all() to drop unflushed changes on "
-                f"purpose; nothing is committed, and {SAFE}"
+                f"purpose, as in an except block; nothing is committed, and {SAFE}"
             )
