@@ -11,17 +11,21 @@ import tempfile
 import textwrap
 from collections import Counter, defaultdict
 from concurrent.futures import ThreadPoolExecutor, as_completed
+from itertools import batched
 from pathlib import Path
 
+import commits
+import table
 from processes import end_all
 from runs import Run
 from scene import World, play
 from servers import Minio
-from table import ROWS
-from ways import BUILD, WAYS
+from ways import BUILD, PROGRAMS
 from world import Cluster
 
+ROWS = [*table.ROWS, *commits.ROWS]
 SHARED_SCENES, PRIVATE_SCENES = 3, 20  # at a time; runs.busy limits the runs that do not wait
+PROGRAMS_MAX = 30  # in one scene, where they all run at the same time
 
 
 def parse_arguments():
@@ -41,11 +45,15 @@ def choose_rows(patterns):
     return [row for row in ROWS if any(fnmatch.fnmatch(row.name, it) for it in patterns)]
 
 
-def choose_ways(selection):
-    """A release before 1.1.0 has only the C function that takes a list of partitions."""
-    has_topics = hasattr(ctypes.CDLL(BUILD / "libkrc.so"), "krc_replay_topics")
-    ways = [way for way in WAYS if way.matches(selection)]
-    return [way for way in ways if has_topics or not way.matches("replay c")]
+def choose_ways(row, selection):
+    """A release before 1.1.0 has only the C function that takes a list of partitions, and another
+    build may not have made the single C file."""
+    ways = [way for way in row.ways if way.matches(selection) and row.applies_to(way)]
+    if not hasattr(ctypes.CDLL(BUILD / "libkrc.so"), "krc_replay_topics"):
+        ways = [way for way in ways if not way.matches("replay c")]
+    if os.environ.get("AGAINST") and not (BUILD / "packaging/krc.c").exists():
+        ways = [way for way in ways if not way.matches("single")]
+    return ways
 
 
 def sample(row, ways, seed):
@@ -60,7 +68,7 @@ def sample(row, ways, seed):
 
 def print_row(row, ways):
     print(f"{row.name} ({len(ways)} cells): {row.rule}")
-    for reason, count in Counter(row.part_of(way)[1] for way in WAYS).items():
+    for reason, count in Counter(row.part_of(way)[1] for way in row.ways).items():
         if reason:
             print(f"    {count} ways stay out, or leave early: {reason}")
     for run in (step for step in row.steps if isinstance(step, Run)):
@@ -95,6 +103,9 @@ def play_all(world, plan):
         for row, ways in plan.items():
             if row.is_private:
                 scenes += [private.submit(play, world, row, [way]) for way in ways]
+            elif row.ways is PROGRAMS:
+                parts = batched(ways, PROGRAMS_MAX, strict=False)
+                scenes += [shared.submit(play, world, row, part) for part in parts]
             else:
                 scenes.append((spare if row.on_spare else shared).submit(play, world, row, ways))
         try:
@@ -107,9 +118,9 @@ def play_all(world, plan):
 def selection_of(row, cells):
     """A short selection that matches only these cells of the row."""
     wanted = {cell.way for cell in cells}
-    others, parts = [way for way in WAYS if row.applies_to(way) and way not in wanted], []
+    others, parts = [way for way in row.ways if row.applies_to(way) and way not in wanted], []
     while wanted:
-        words = list(min(wanted, key=WAYS.index).words)
+        words = list(min(wanted, key=row.ways.index).words)
         for word in words[::-1]:
             fewer = set(words) - {word}
             if not any(fewer.issubset(way.words) for way in others):
@@ -122,7 +133,7 @@ def selection_of(row, cells):
 def report(row, cells):
     """Cells that fail in the same manner share one explanation."""
     failures = defaultdict(list)
-    for cell in sorted(cells, key=lambda cell: WAYS.index(cell.way)):
+    for cell in sorted(cells, key=lambda cell: row.ways.index(cell.way)):
         if cell.failure:
             failures[cell.failure.partition("\nit said")[0]].append(cell)
     failed = sum(map(len, failures.values()))
@@ -136,9 +147,9 @@ def report(row, cells):
 
 def main():
     arguments = parse_arguments()
-    ways, plan = choose_ways(arguments.ways), {}
+    plan = {}
     for row in choose_rows(arguments.rows):
-        if its := [way for way in ways if row.applies_to(way)]:
+        if its := choose_ways(row, arguments.ways):
             plan[row] = its if arguments.seed is None else sample(row, its, arguments.seed)
     if not plan:
         raise SystemExit("none of these rows applies to these ways")

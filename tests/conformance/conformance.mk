@@ -7,9 +7,34 @@ $(CONFORMANCE_DRIVER): tests/conformance/driver.c include/krc.h include/krc-admi
 	@mkdir -p $(@D)
 	$(Q)$(CC) -std=$(C_STD) -Iinclude $(WARN) $(ALL_LDFLAGS) $< -o $@ -L$(BUILD) -lkrc
 
-CONFORMANCE_NEEDS := $(CONFORMANCE_DRIVER) $(MINIO) $(JUDGES)/installed-s3 $(ARCHIVE) \
+# The programs of the rows about commits, each with libkrc.so, with libkrc.a and with the single C
+# file.  Those for another build are always linked again, because AGAINST may have changed.
+CONFORMANCE_BUILD    := $(or $(AGAINST),$(BUILD))
+CONFORMANCE_LINKED   := $(BUILD)/tests/conformance$(if $(AGAINST),/against)
+CONFORMANCE_SINGLE   := $(if $(AGAINST),$(wildcard $(AGAINST)/packaging/krc.c),$(CONFORMANCE_LINKED)/krc.c)
+CONFORMANCE_PROGRAMS := $(foreach linking,shared static $(if $(CONFORMANCE_SINGLE),single), \
+                            $(CONFORMANCE_LINKED)/puppet-$(linking) $(CONFORMANCE_LINKED)/onlooker-$(linking))
+CONFORMANCE_LINK      = mkdir -p $(@D) && $(CC) -std=$(C_STD) -Iinclude $(DEPS_CFLAGS) $(WARN) $(ALL_LDFLAGS) \
+                        $(filter %.c %.o %.a,$^) -o $@
+
+$(CONFORMANCE_PROGRAMS): include/krc.h $(if $(AGAINST),FORCE)
+$(CONFORMANCE_LINKED)/%-shared: tests/conformance/%.c | $(CONFORMANCE_BUILD)/$(SHARED)
+	$(Q)$(CONFORMANCE_LINK) -L$(CONFORMANCE_BUILD) -lkrc $(LIBS)
+$(CONFORMANCE_LINKED)/%-static: tests/conformance/%.c $(CONFORMANCE_BUILD)/libkrc.a
+	$(Q)$(CONFORMANCE_LINK) $(LIBS)
+$(CONFORMANCE_LINKED)/%-single: tests/conformance/%.c $(CONFORMANCE_LINKED)/krc.o
+	$(Q)$(CONFORMANCE_LINK) $(LIBS) $(shell $(PKG) --libs openssl)
+
+# The suite has its own copy, because "make amalgamation" rewrites its file each time.
+$(BUILD)/tests/conformance/krc.c: packaging/amalgamate $(BUILD)/libkrc.a
+	@mkdir -p $(@D) && $< $@ $(BUILD) $(LIB_SRC)
+$(CONFORMANCE_LINKED)/krc.o: $(CONFORMANCE_SINGLE) $(if $(AGAINST),FORCE)
+	$(Q)mkdir -p $(@D) && $(CC) -std=c11 -O0 -DNDEBUG -I$(<D) -pthread -c $< -o $@
+
+CONFORMANCE_NEEDS := $(CONFORMANCE_DRIVER) $(CONFORMANCE_PROGRAMS) $(MINIO) $(JUDGES)/installed-s3 $(ARCHIVE) \
                      $(if $(AGAINST),,$(BUILD)/krc $(BUILD)/$(SHARED) $(BUILD)/python/krc/_lists.abi3.so)
-CONFORMANCE = $(IN_MEMORY) BUILD=$(or $(AGAINST),$(BUILD)) DRIVER=$(CONFORMANCE_DRIVER) BROKERS=$(BROKERS) \
+CONFORMANCE = $(IN_MEMORY) BUILD=$(CONFORMANCE_BUILD) AGAINST=$(AGAINST) DRIVER=$(CONFORMANCE_DRIVER) \
+              LINKED=$(CONFORMANCE_LINKED) BROKERS=$(BROKERS) \
               MINIO=$(MINIO) PYTHONPATH=tests/kafka:tests/s3 $(JUDGES)/bin/python -B \
               tests/conformance/check.py $(ROWS:%='%') --ways='$(WAYS)' $(ONLY)
 shared-programs: $(CONFORMANCE_DRIVER)

@@ -271,7 +271,7 @@ class Process:
             return text.read(20_000)
 
 
-def spawn(world, line, stdout, stderr):
+def spawn(world, line, stdout, stderr, stdin=subprocess.DEVNULL):
     """The kernel kills the program if the suite is killed.  processes.start() would do that with a
     fork, which is slow in a process of this size."""
     environment = os.environ | {
@@ -284,9 +284,7 @@ def spawn(world, line, stdout, stderr):
     }
     with open(stdout, "ab") as out, open(stderr, "wb") as err:
         line = ["setpriv", "--pdeathsig", "KILL", *line]
-        return subprocess.Popen(
-            line, env=environment, stdin=subprocess.DEVNULL, stdout=out, stderr=err
-        )
+        return subprocess.Popen(line, env=environment, stdin=stdin, stdout=out, stderr=err)
 
 
 def has_ended(popen, seconds):

@@ -9,6 +9,7 @@ from contextlib import ExitStack
 from dataclasses import dataclass, field
 
 from stored import OUTPUTS
+from ways import WAYS, Way
 from world import PREFIX
 
 numbers = itertools.count()
@@ -48,8 +49,9 @@ class Step:
 class Row:
     """A situation and its outcome.  A row `on_spare` has the second cluster to itself."""
 
-    def __init__(self, name, rule, *steps, on_spare=False):
+    def __init__(self, name, rule, *steps, on_spare=False, ways=WAYS):
         self.name, self.rule, self.steps, self.on_spare = name, rule, steps, on_spare
+        self.ways = ways
         self.is_private = any(step.is_private for step in steps)
         self.needs_spare = on_spare or any(step.needs_spare for step in steps)
 
@@ -80,7 +82,9 @@ class Cell:
         self.folder = world.folder / f"cell-{next(numbers)}"
         self.folder.mkdir()
         self.group = f"{PREFIX}{self.folder.name}"
-        self.output = OUTPUTS[way.target](self.folder, world.bucket)
+        if isinstance(way, Way):
+            self.output = OUTPUTS[way.target](self.folder, world.bucket)
+        self.puppet = None  # the program's latest run, in the rows about commits
         self.committed = {}  # the group's offsets after the last step
         self.runs = 0
 

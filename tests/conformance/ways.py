@@ -9,20 +9,12 @@ from pathlib import Path
 
 BUILD = Path(os.environ.get("BUILD", "build/release")).absolute()  # the build that is tested
 DRIVER = os.environ.get("DRIVER", "build/release/tests/conformance/driver")
+LINKED = Path(os.environ.get("LINKED", "build/release/tests/conformance"))  # programs in C
 LATEST = -1
 
 
-@dataclass(frozen=True)
-class Way:
-    job: str  # replay, backup, read; table is krc.read in Python, and sql is krc.sql
-    interface: str  # command, c, python; c-list is krc_replay with a list of partitions
-    target: str  # directory, sqlite, bucket, stdout
-    format: str  # jsonl, parquet, segments, rows, values
-    role: str  # alone, member
-
-    @property
-    def words(self):
-        return self.job, self.interface, self.target, self.format, self.role
+class Named:
+    """A way to run, which is named and selected by its `words`."""
 
     def __str__(self):
         return " ".join(self.words)
@@ -36,6 +28,19 @@ class Way:
             return word[1:] not in self.words if word.startswith("-") else word in self.words
 
         return any([all([has(word) for word in part.split()]) for part in selection.split(",")])
+
+
+@dataclass(frozen=True)
+class Way(Named):
+    job: str  # replay, backup, read; table is krc.read in Python, and sql is krc.sql
+    interface: str  # command, c, python; c-list is krc_replay with a list of partitions
+    target: str  # directory, sqlite, bucket, stdout
+    format: str  # jsonl, parquet, segments, rows, values
+    role: str  # alone, member
+
+    @property
+    def words(self):
+        return self.job, self.interface, self.target, self.format, self.role
 
     @property
     def commits_rarely(self):
@@ -62,7 +67,44 @@ WAYS = [
     *ways("table", "python", "stdout/values", "alone"),
     *ways("sql", "python", "sqlite/rows"),
 ]
-WORDS = {word for way in WAYS for word in way.words}
+
+
+@dataclass(frozen=True)
+class Program(Named):
+    """A way in the rows about commits.  commits.txt explains its words."""
+
+    job: str
+    commits: str
+    role: str
+    store: str
+    linking: str
+
+    @property
+    def kind(self):
+        """The line of commits.txt, which all linkings share."""
+        return self.job, self.commits, self.role, self.store
+
+    @property
+    def words(self):
+        return *self.kind, self.linking
+
+
+def programs(*choices, linkings="shared static single"):
+    return [Program(*words) for words in product(*map(str.split, (*choices, linkings)))]
+
+
+# A member of a cluster's group cannot have an offset store, and krc refuses to attach a database
+# with enable.auto.commit=true.
+PROGRAMS = [
+    *programs("read poll", "auto asked manual auto+manual txn auto+txn", "member", "group"),
+    *programs("read poll", "auto asked manual auto+manual", "alone", "group file"),
+    *programs("read", "auto asked manual", "alone", "attached"),
+    *programs("poll", "asked manual", "alone", "attached"),
+    *programs("confluent", "auto asked txn", "member", "group", linkings="python"),
+    *programs("confluent", "auto asked", "alone", "group file", linkings="python"),
+]
+ONLOOKERS = programs("poll", "never", "alone", "file")
+WORDS = {word for way in (*WAYS, *PROGRAMS, *ONLOOKERS) for word in way.words}
 
 
 @dataclass(frozen=True)
