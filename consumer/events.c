@@ -170,12 +170,30 @@ KRC_COLD void krc_note_slip(krc *handle, enum krc_slip slip, const char *format,
     krc_note_kind(handle, KRC_KIND_LIKELY_BUG, "", text);
 }
 
+/* Returns NULL if nothing asks for timed commits in vain, or if the program could not turn them on. */
+static const char *missing_auto_commit(const krc *handle)
+{
+    const krc_config *config = handle->config;
+    bool is_given = krc_config_given(config, "enable.auto.commit") != NULL;
+    if (!krc_has_offsets(handle) || handle->is_of_tool || handle->is_attached ||
+        config->commits_manually ||
+        (is_given && !krc_config_is_from_file(config, "enable.auto.commit")))
+        return NULL;
+    if (config->file_wants_auto_commit)
+        return "a properties file cannot turn on enable.auto.commit for polls: set that property "
+               "in code, to true, or to false if the program makes its own commits";
+    return !is_given && krc_config_given(config, "auto.commit.") != NULL
+               ? "auto.commit.interval.ms has no effect on polls unless you set "
+                 "enable.auto.commit=true in code"
+               : NULL;
+}
+
 void krc_note_unused_by_polls(krc *handle)
 {
     const krc_config *config = handle->config;
-    if (krc_config_given(config, "auto.commit.") && !krc_config_given(config, "enable.auto."))
-        krc_note_kind(handle, KRC_KIND_PROPERTY_IGNORED, "",
-                      "auto.commit.interval.ms has no effect without enable.auto.commit");
+    const char *missing = missing_auto_commit(handle);
+    if (missing != NULL)
+        krc_note_kind(handle, KRC_KIND_PROPERTY_IGNORED, "", missing);
     if (config->expects_stored_offsets)
         krc_note_slip(handle, KRC_SLIP_NOT_STORED,
                       "enable.auto.offset.store=true has no effect on polls, which commit only "

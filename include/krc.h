@@ -748,7 +748,8 @@ typedef void krc_ignored_fn(void *arg, const char *name);
  *
  * It ignores enable.auto.commit=true, the properties that do not apply to krc (such as deserializers
  * and producer settings), and unknown names that do not resemble an important property.  It calls
- * `ignored` for each of them; if `ignored` is NULL, krc_open notes them.
+ * `ignored` for each of them; if `ignored` is NULL, krc_open notes them, except enable.auto.commit.
+ * The first krc_poll notes that property, unless you have set it in code.
  * docs/reference/properties.md describes encodings and escapes.
  *
  * After an error, nothing is set.

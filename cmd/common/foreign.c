@@ -31,7 +31,10 @@ int cmd_judge_property(enum cmd_auto_commit *auto_commit, const char **against_c
     } else if (is_auto_commit && strcasecmp(value, "false") != 0) {
         return cmd_refuse_auto_commit();
     }
-    if (!is_true && (is_auto_commit || strcmp(name, "enable.auto.offset.store") == 0))
+    if (!is_true && (is_auto_commit || strcmp(name, "enable.auto.offset.store") == 0)) {
         *against_commits = name;
+        if (*needless != NULL)
+            *needless = ""; /* it has an effect: --join is refused */
+    }
     return CMD_DONE;
 }

@@ -75,6 +75,7 @@ struct krc_config {
     int64_t borrower;              /* config.file.borrower: enum krc_borrower */
     bool expects_stored_offsets;   /* enable.auto.offset.store is true in code */
     bool stores_offsets_by_hand;   /* it is false in code, or only in a file */
+    bool file_wants_auto_commit;   /* a file has enable.auto.commit=true, which is not applied */
     int64_t checks_filter_paths;   /* record.filter.check.paths: 0 or 1 */
     int64_t new_losses_only;       /* replay.new.losses.only: 0 or 1 */
     int64_t accepts_new_schema;    /* replay.new.schema: 0 or 1 */

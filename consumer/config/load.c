@@ -88,10 +88,13 @@ static int set_line(krc_config *config, const char *name, const char *value,
     if (listener->follows_secret && (!is_plain || (*value == '\0' && strchr(name, '.') == NULL)))
         return refuse_name(error);
     listener->follows_secret = false;
-    if (strcmp(name, "enable.auto.offset.store") == 0)
+    if (strcmp(name, "enable.auto.offset.store") == 0) {
         config->stores_offsets_by_hand = is_false(value);
+        return KRC_OK;
+    }
     if (strcmp(name, "enable.auto.commit") == 0) {
         listener->wants_manual_commits = is_false(value);
+        config->file_wants_auto_commit = !listener->wants_manual_commits;
         if (listener->wants_manual_commits)
             return KRC_OK;
     }
@@ -126,9 +129,11 @@ static int note_exposed(krc_config *config, const char *path, krc_error *error)
     return config->exposed != NULL ? KRC_OK : krc_fail_nomem(error, strlen(path) + 1);
 }
 
+/* Only polls would need enable.auto.commit=true, so the first poll has a note for that line. */
 static void note_at_open(void *config, const char *name)
 {
-    krc_config_ignore(config, name);
+    if (strcmp(name, "enable.auto.commit") != 0)
+        krc_config_ignore(config, name);
 }
 
 static int load(krc_config *config, const char *path, struct listener listener, krc_error *error)
@@ -147,6 +152,8 @@ static int load(krc_config *config, const char *path, struct listener listener, 
         rc = krc_config_merge(config, loaded, error);
     if (rc >= 0 && loaded->stores_offsets_by_hand && !config->expects_stored_offsets)
         config->stores_offsets_by_hand = true;
+    if (rc >= 0 && (loaded->file_wants_auto_commit || listener.wants_manual_commits))
+        config->file_wants_auto_commit = loaded->file_wants_auto_commit;
     krc_config_free(loaded);
     krc_buffer_wipe(&text);
     return rc;

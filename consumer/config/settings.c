@@ -58,13 +58,12 @@ static int set_foreign(krc_config *config, const char *name, const char *value, 
 {
     if (krc_config_needless(name, value) == NULL)
         return krc_refuse_name(name, error);
-    bool is_storing = strcmp(name, "enable.auto.offset.store") == 0;
-    if (is_storing) {
+    if (strcmp(name, "enable.auto.offset.store") == 0) {
         config->expects_stored_offsets = strcasecmp(krc_alias_flag(value), "true") == 0;
         config->stores_offsets_by_hand = strcasecmp(krc_alias_flag(value), "false") == 0;
-    }
-    if (!is_storing || !config->expects_stored_offsets)
+    } else {
         krc_config_ignore(config, name);
+    }
     return KRC_OK;
 }
 
@@ -340,6 +339,7 @@ krc_config *krc_config_copy(const krc_config *config)
     memcpy(copy->ignored, config->ignored, sizeof copy->ignored);
     copy->expects_stored_offsets = config->expects_stored_offsets;
     copy->stores_offsets_by_hand = config->stores_offsets_by_hand;
+    copy->file_wants_auto_commit = config->file_wants_auto_commit;
     copy->logger = config->logger;
     copy->tracer = config->tracer;
     copy->trace_client = config->trace_client;

@@ -68,7 +68,7 @@ expect 2 '' "krc: unknown property \"Group id\"; the nearest is group.id$more" \
     read -X 'Group id=1' -d "$LOGS"
 expect 2 '' "krc: the property config.file is for programs: load the file with -F$more" \
     read -X config.file="$file" -d "$LOGS"
-for needless in check.crcs=true enable.auto.commit=false key.deserializer=x; do
+for needless in check.crcs=true enable.auto.offset.store=true key.deserializer=x; do
     run 0 read -X $needless -d "$LOGS" -t txns -c 1 -f ''
     same "$needless" 1 "$(grep -c "^krc: -X ${needless%=*} is not needed: " "$dir/err")"
 done

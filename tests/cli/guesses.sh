@@ -93,8 +93,9 @@ said 'both -t txns:0 and -p 1'
 run 0 offsets reset -b "$address" -t t -g a,b --to-latest
 said 'for several groups, repeat -g'
 for property in enable.auto.commit enable.auto.offset.store; do
-    run 2 read -b "$address" -t t -g g --join -X $property=false -c 1 -q
+    run 2 read -b "$address" -t t -g g --join -X $property=false -c 1
     said "--join always commits, which contradicts -X $property"
+    same "$property is not called needless first" 1 "$(wc -l <"$dir/err")"
     echo "$property=false" >"$dir/application"
     tell "begin classic $NO_OFFSETS"
     run 0 read -b "$address" -t t -g g --join -F "$dir/application" -c 1 -q

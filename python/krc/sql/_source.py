@@ -94,7 +94,7 @@ class Source:
     def scout(self, more: Properties | None = None) -> Iterator[Consumer]:
         """A consumer that is no member, and so may look at all partitions."""
         with contextlib.ExitStack() as stack:
-            properties = {**self._properties, **(more or {})}
+            properties = {**self._properties, "commit.manual": True, **(more or {})}
             if not self.is_cluster:  # a start by auto.offset.reset needs a group or a store
                 import tempfile
 

@@ -166,6 +166,21 @@ def test_python(is_property, file, brokers, tmp_path):
     assert unread(brokers) == 14
 
 
+@pytest.mark.parametrize("in_code", [None, False, True])
+def test_the_advice_about_a_file_of_librdkafka_works(file, caplog, in_code):
+    add(file, "enable.auto.commit=true\nauto.commit.interval.ms=9\nenable.auto.offset.store=false")
+    properties = {} if in_code is None else {"enable.auto.commit": in_code}
+    with krc.Consumer(properties, config_file=file) as consumer:
+        consumer.subscribe("t", until=krc.PRESENT_END)
+        for batch in consumer:
+            consumer.done(batch)
+    told = [message for message in caplog.messages if "auto." in message]
+    assert ["in code" in message for message in told] == [True] * (in_code is None)
+    with krc.Consumer(properties, config_file=file) as consumer:
+        consumer.subscribe("t", until=krc.PRESENT_END)
+        assert sum(map(len, consumer)) == (0 if in_code else 17)
+
+
 def test_a_consumer_obeys_its_file(file):
     with krc.Consumer({}, config_file=file) as consumer:
         consumer.subscribe("t", until=krc.PRESENT_END)

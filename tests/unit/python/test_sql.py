@@ -341,3 +341,12 @@ def test_a_partition_waits_inside_a_batch_for_another_topic(site, tmp_path):
         consumer.join("a", "b")
         consumer.run(handler)
     assert sorted(site.saved()) == [1, 2, 3, 4, 11, 12, 13, 14]
+
+
+def test_a_file_of_librdkafka_gets_no_advice_that_would_be_refused(site, tmp_path, caplog):
+    file = tmp_path / "client.properties"
+    file.write_text("enable.auto.commit=true\nauto.commit.interval.ms=100\n")
+    with krc.sql.Consumer(site.properties, site.connect, config_file=file) as consumer:
+        consumer.subscribe("t", until=krc.PRESENT_END)
+        consumer.run(save)
+    assert site.saved() == [*range(20)] and "auto.commit" not in caplog.text

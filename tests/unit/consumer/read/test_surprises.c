@@ -162,7 +162,33 @@ START_TEST(storing_offsets_is_explained)
         krc_release(next_batch(1, 0));
     else
         expect(1, 0);
-    expect_lines(_i != 1, polls ? "has no effect on polls" : "have no effect in krc");
+    expect_lines(polls, "enable.auto.offset.store");
+}
+END_TEST
+
+START_TEST(a_file_that_turns_on_commits_is_explained_to_polls)
+{
+    enum { POLLS, READS, SET_TRUE, SET_FALSE, MANUAL, LATER_FILE };
+    set("config.file", file_with("enable.auto.commit=true\nauto.commit.interval.ms=100"));
+    if (_i == SET_TRUE || _i == SET_FALSE)
+        set("enable.auto.commit", _i == SET_TRUE ? "true" : "false");
+    if (_i == MANUAL)
+        set("commit.manual", "true");
+    if (_i == LATER_FILE)
+        set("config.file", file_with("enable.auto.commit=false"));
+    begin_as(LOOKER);
+    if (_i == READS)
+        expect(1, 0);
+    else
+        krc_release(next_batch(1, 0));
+    int notes = 0;
+    for (struct krc_event event; _i != READS && krc_event_next(handle, &event) == 1;)
+        if (krc_event_kind(&event) == KRC_KIND_PROPERTY_IGNORED) {
+            check_says(event.message, "set that property in code");
+            notes++;
+        }
+    ck_assert_int_eq(notes, _i == POLLS);
+    expect_lines(0, "");
 }
 END_TEST
 
@@ -187,6 +213,7 @@ START_TEST(storing_offsets_by_hand_is_refused_if_krc_would_commit_them_anyway)
         krc_set_flush(handle, flush, NULL);
     for (int call = 0; call < 2; call++)
         ck_assert_int_eq(read_within(SOON_MS), _i < LOOKER || _i == IN_FILE ? KRC_E_STATE : 1);
+    ck_assert_ptr_null(strstr(stderr_text(), "no effect"));
     if (_i != LOOKER)
         return;
     consume_assign(handle, "t", 0, KRC_STORED, KRC_NO_END);
@@ -433,6 +460,7 @@ int main(void)
     tcase_add_loop_test(tc, code_overrides_a_loaded_file, 0, 2);
     tcase_add_loop_test(tc, the_properties_of_producers_are_ignored_unless_misspelt, 0, 3);
     tcase_add_loop_test(tc, storing_offsets_is_explained, 0, 3);
+    tcase_add_loop_test(tc, a_file_that_turns_on_commits_is_explained_to_polls, 0, 6);
     tcase_add_loop_test(tc, storing_offsets_by_hand_is_refused_if_krc_would_commit_them_anyway, 0,
                         8);
     tcase_add_loop_test(tc, an_acknowledgement_behind_finished_records_ends_automatic_commits, 0,
