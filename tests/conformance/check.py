@@ -20,7 +20,7 @@ from processes import end_all
 from runs import Run
 from scene import World, play
 from servers import Minio
-from ways import BUILD, PROGRAMS
+from ways import BUILD, PROGRAMS, UNLINKED
 from world import Cluster
 
 ROWS = [*table.ROWS, *commits.ROWS]
@@ -46,14 +46,11 @@ def choose_rows(patterns):
 
 
 def choose_ways(row, selection):
-    """A release before 1.1.0 has only the C function that takes a list of partitions, and another
-    build may not have made the single C file."""
+    """A release before 1.1.0 has only the C function that takes a list of partitions."""
     ways = [way for way in row.ways if way.matches(selection) and row.applies_to(way)]
     if not hasattr(ctypes.CDLL(BUILD / "libkrc.so"), "krc_replay_topics"):
         ways = [way for way in ways if not way.matches("replay c")]
-    if os.environ.get("AGAINST") and not (BUILD / "packaging/krc.c").exists():
-        ways = [way for way in ways if not way.matches("single")]
-    return ways
+    return [way for way in ways if UNLINKED.isdisjoint(way.words)]
 
 
 def sample(row, ways, seed):

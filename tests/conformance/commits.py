@@ -95,6 +95,11 @@ ROWS = [
     occasion("gone", "An earlier run has committed 2, and the remaining records are lost.",
         *TEN_RECORDS, *EARLIER_RUN, Expire("a0:0-9"), Start(), Follow("lost")),
 
+    occasion("resume", "The offset is 2.  The program loses 2 to 4, finishes 5 to 9, and closes.",
+        Skip("txn, auto+txn", "its step over the loss is dropped if a record is delivered first"),
+        *TEN_RECORDS, *EARLIER_RUN, Expire("a0:0-4"),
+        Start(), Follow("lost", LAST_RECORD), Call("close")),
+
     # ---- Other positions that krc chooses
 
     occasion("latest", "The program has no offset, and `latest` starts it at 10.",

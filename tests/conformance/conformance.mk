@@ -12,7 +12,8 @@ $(CONFORMANCE_DRIVER): tests/conformance/driver.c include/krc.h include/krc-admi
 CONFORMANCE_BUILD    := $(or $(AGAINST),$(BUILD))
 CONFORMANCE_LINKED   := $(BUILD)/tests/conformance$(if $(AGAINST),/against)
 CONFORMANCE_SINGLE   := $(if $(AGAINST),$(wildcard $(AGAINST)/packaging/krc.c),$(CONFORMANCE_LINKED)/krc.c)
-CONFORMANCE_PROGRAMS := $(foreach linking,shared static $(if $(CONFORMANCE_SINGLE),single), \
+CONFORMANCE_LINKINGS := $(or $(LINKINGS),shared static $(if $(CONFORMANCE_SINGLE),single))
+CONFORMANCE_PROGRAMS := $(foreach linking,$(CONFORMANCE_LINKINGS), \
                             $(CONFORMANCE_LINKED)/puppet-$(linking) $(CONFORMANCE_LINKED)/onlooker-$(linking))
 CONFORMANCE_LINK      = mkdir -p $(@D) && $(CC) -std=$(C_STD) -Iinclude $(DEPS_CFLAGS) $(WARN) $(ALL_LDFLAGS) \
                         $(filter %.c %.o %.a,$^) -o $@
@@ -33,8 +34,8 @@ $(CONFORMANCE_LINKED)/krc.o: $(CONFORMANCE_SINGLE) $(if $(AGAINST),FORCE)
 
 CONFORMANCE_NEEDS := $(CONFORMANCE_DRIVER) $(CONFORMANCE_PROGRAMS) $(MINIO) $(JUDGES)/installed-s3 $(ARCHIVE) \
                      $(if $(AGAINST),,$(BUILD)/krc $(BUILD)/$(SHARED) $(BUILD)/python/krc/_lists.abi3.so)
-CONFORMANCE = $(IN_MEMORY) BUILD=$(CONFORMANCE_BUILD) AGAINST=$(AGAINST) DRIVER=$(CONFORMANCE_DRIVER) \
-              LINKED=$(CONFORMANCE_LINKED) BROKERS=$(BROKERS) \
+CONFORMANCE = $(IN_MEMORY) BUILD=$(CONFORMANCE_BUILD) DRIVER=$(CONFORMANCE_DRIVER) BROKERS=$(BROKERS) \
+              LINKED=$(CONFORMANCE_LINKED) LINKINGS='$(CONFORMANCE_LINKINGS)' \
               MINIO=$(MINIO) PYTHONPATH=tests/kafka:tests/s3 $(JUDGES)/bin/python -B \
               tests/conformance/check.py $(ROWS:%='%') --ways='$(WAYS)' $(ONLY)
 shared-programs: $(CONFORMANCE_DRIVER)
@@ -42,5 +43,5 @@ shared-programs: $(CONFORMANCE_DRIVER)
 .PHONY: check-conformance check-conformance-all
 check-conformance: $(CONFORMANCE_NEEDS) ## each situation of the conformance table, in some ways to run: SEED=N
 	@$(CONFORMANCE) --seed $(or $(SEED),1)
-check-conformance-all: $(CONFORMANCE_NEEDS) ## all cells of that table: ROWS=NAME, WAYS=WORDS, AGAINST=BUILD
+check-conformance-all: $(CONFORMANCE_NEEDS) ## all cells of that table: ROWS=NAME, WAYS=WORDS, LINKINGS=WORDS, AGAINST=BUILD
 	@$(CONFORMANCE)

@@ -10,6 +10,8 @@ from pathlib import Path
 BUILD = Path(os.environ.get("BUILD", "build/release")).absolute()  # the build that is tested
 DRIVER = os.environ.get("DRIVER", "build/release/tests/conformance/driver")
 LINKED = Path(os.environ.get("LINKED", "build/release/tests/conformance"))  # programs in C
+LINKINGS = "shared static single"
+UNLINKED = {*LINKINGS.split()} - {*os.environ.get("LINKINGS", LINKINGS).split()}  # not built
 LATEST = -1
 
 
@@ -89,7 +91,7 @@ class Program(Named):
         return *self.kind, self.linking
 
 
-def programs(*choices, linkings="shared static single"):
+def programs(*choices, linkings=LINKINGS):
     return [Program(*words) for words in product(*map(str.split, (*choices, linkings)))]
 
 
