@@ -9,7 +9,6 @@
 #include "consumer/private.h"
 #include "consumer/source/places.h"
 
-void (*krc_linked_commit_timer)(krc *handle);
 int (*krc_linked_work_between_polls)(krc *handle, krc_error *error);
 
 /* ---- Open and close ------------------------------------------------------------------------- */
@@ -86,10 +85,8 @@ int krc_open_handle(krc **out, const krc_config *config, struct uv_loop_s *loop,
         krc_close(handle);
         return rc;
     }
-    if ((config->auto_commit || handle->store != NULL) && krc_linked_commit_timer != NULL)
-        krc_linked_commit_timer(handle);
-    else if (config->auto_commit)
-        krc_note_kind(handle, KRC_KIND_COMMIT_HELD, "", KRC_NOTHING_FINISHED);
+    if (config->auto_commit || handle->store != NULL)
+        krc_commit_timer_start(handle);
     *out = handle;
     return KRC_OK;
 }

@@ -101,7 +101,7 @@ KRC_INLINE int krc_follow_metadata(krc *handle, krc_error *error)
         return KRC_OK;
     handle->end.has_absent = false;
     for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next) {
-        if (a->state == KRC_ASSIGNED_WAITING && a->start == KRC_STORED && krc_is_sending(a))
+        if (a->state == KRC_ASSIGNED_WAITING && a->start == KRC_STORED && krc_send_covers(a))
             generation = 0; /* wait, because a commit is about to change the partition's offset */
         else
             KRC_TRY(open_known(a, error));
@@ -284,7 +284,7 @@ KRC_COLD static int fail_for_ignored_loss(krc *handle, krc_error *error)
     if (assigned != NULL)
         assigned->has_untold_loss = false;
     int rc = krc_fail_lost(loss, error);
-    krc_commits_store_positions(handle);
+    krc_store_positions(handle);
     return rc;
 }
 

@@ -234,7 +234,7 @@ static inline bool krc_has_offsets(const krc *handle)
 /* Returns whether krc may store at least the step over a loss without being asked. */
 static inline bool krc_may_store_positions(const krc *handle)
 {
-    if (handle->is_attached || handle->is_of_tool || !krc_has_commit_timer(handle))
+    if (handle->is_attached || handle->is_of_tool || !handle->commits.timer.is_running)
         return false;
     /* librdkafka's programs expect no commit unless it saves records. */
     if (krc_is_staging(handle) || (handle->store != NULL && handle->config->asks_group))

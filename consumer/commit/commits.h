@@ -4,7 +4,7 @@
 
 #include "consumer/handle.h"
 
-/* ---- For every reader: these functions link no code ------------------------------------------ */
+/* ---- The state of commits -------------------------------------------------------------------- */
 
 /* Returns whether a commit or a copy to the group is queued, in progress, or not reported yet. */
 static inline bool krc_is_committing(const krc *handle)
@@ -21,12 +21,6 @@ static inline bool krc_commit_may_begin(const krc *handle)
 static inline bool krc_is_staging(const krc *handle)
 {
     return handle->commits.staging != NULL;
-}
-
-/* Returns whether polls run the commit timer, which a program without any commit code cannot. */
-static inline bool krc_has_commit_timer(const krc *handle)
-{
-    return handle->commits.timer.tick != NULL;
 }
 
 /* Makes the next poll store positions and partition counts, without waiting for a broker first. */
@@ -58,72 +52,7 @@ static inline bool krc_is_sending_named(const krc *handle)
 }
 
 /* Returns whether a commit is about to change the offset that the partition would start at. */
-static inline bool krc_is_sending(const struct krc_assigned_partition *assigned)
-{
-    const struct krc_commits *commits = &assigned->krc->commits;
-    return commits->machine.sender != NULL && commits->ops->is_sending(assigned);
-}
-
-/* Returns whether a poll would end a commit, or call a callback, without any further I/O. */
-static inline bool krc_commit_has_result(const krc *handle)
-{
-    return handle->commits.ops != NULL && handle->commits.ops->has_result(handle);
-}
-
-/* Ends the commits that have a result, calls their callbacks, and begins those that are due. */
-static inline void krc_commits_advance(krc *handle)
-{
-    if (handle->commits.ops != NULL)
-        handle->commits.ops->advance(handle);
-    if (handle->commits.timer.tick != NULL && !handle->close_asked)
-        handle->commits.timer.tick(handle);
-}
-
-/* Makes the next timed commit due now, if there are timed commits. */
-static inline void krc_hasten_timed_commit(krc *handle)
-{
-    if (handle->commits.timer.tick != NULL && handle->commits.timer.commit_ms != INT64_MAX)
-        handle->commits.timer.commit_ms = 0;
-    krc_commits_advance(handle);
-}
-
-/* Returns whether that commit has yet to begin. */
-static inline bool krc_is_timed_commit_hastened(const krc *handle)
-{
-    return handle->commits.timer.tick != NULL && handle->commits.timer.commit_ms == 0;
-}
-
-/*
- * Stores the positions that krc has chosen, and waits for the result, except that an embedded consumer
- * cannot wait for its group.  A failure becomes a note.  It leaves out losses that are still untold, and
- * may call the callbacks of earlier commits.
- */
-static inline void krc_commits_store_positions(krc *handle)
-{
-    if (handle->commits.timer.store_positions != NULL)
-        handle->commits.timer.store_positions(handle);
-}
-
-/* Finds out which offsets the application's database has committed, and sends them to the group. */
-static inline int krc_commits_follow_store(krc *handle, krc_error *error)
-{
-    return handle->commits.mirror != NULL ? handle->commits.ops->follow_store(handle, error)
-                                          : KRC_OK;
-}
-
-/* Waits until no other thread uses the offset store.  It calls no callback. */
-static inline void krc_commits_join_writer(krc *handle)
-{
-    if (handle->commits.machine.writer != NULL)
-        handle->commits.ops->join_writer(handle);
-}
-
-/* Like krc_commits_join_writer, but it also writes the commit that is queued for the store. */
-static inline void krc_commits_flush_store(krc *handle)
-{
-    if (handle->commits.ops != NULL)
-        handle->commits.ops->flush_store(handle);
-}
+bool krc_send_covers(const struct krc_assigned_partition *assigned);
 
 /* Returns the offset store, for any use of its connection outside the writer. */
 static inline struct krc_store *krc_idle_store(const krc *handle)
@@ -132,24 +61,82 @@ static inline struct krc_store *krc_idle_store(const krc *handle)
     return handle->store;
 }
 
-/* Makes the last automatic commit.  Then it completes the commits to an offset store and their copy,
- * and abandons all others. */
+/* ---- In polls, where a consumer without commits pays only for the inline tests --------------- */
+
+bool krc_has_commit_result(const krc *handle);
+void krc_advance_commit_jobs(krc *handle);
+void krc_commit_timer_tick(krc *handle);
+int krc_follow_store(krc *handle, krc_error *error) KRC_MUST_USE;
+
+/* Returns whether a poll would end a commit, or call a callback, without any further I/O. */
+static inline bool krc_commit_has_result(const krc *handle)
+{
+    return krc_is_committing(handle) && krc_has_commit_result(handle);
+}
+
+/* Ends the commits that have a result, calls their callbacks, and begins those that are due. */
+static inline void krc_commits_advance(krc *handle)
+{
+    if (krc_is_committing(handle) || handle->commits.mirror != NULL)
+        krc_advance_commit_jobs(handle);
+    if (handle->commits.timer.is_running && !handle->close_asked)
+        krc_commit_timer_tick(handle);
+}
+
+/* Finds out which offsets the application's database has committed, and sends them to the group. */
+static inline int krc_commits_follow_store(krc *handle, krc_error *error)
+{
+    return handle->commits.mirror != NULL ? krc_follow_store(handle, error) : KRC_OK;
+}
+
+/* Makes the next timed commit due now, if there are timed commits. */
+static inline void krc_hasten_timed_commit(krc *handle)
+{
+    if (handle->commits.timer.is_running && handle->commits.timer.commit_ms != INT64_MAX)
+        handle->commits.timer.commit_ms = 0;
+    krc_commits_advance(handle);
+}
+
+/* Returns whether that commit has yet to begin. */
+static inline bool krc_is_timed_commit_hastened(const krc *handle)
+{
+    return handle->commits.timer.is_running && handle->commits.timer.commit_ms == 0;
+}
+
+/* ---- Waiting and closing --------------------------------------------------------------------- */
+
+/*
+ * Stores the positions that krc has chosen, and waits for the result, except that an embedded consumer
+ * cannot wait for its group.  A failure becomes a note.  It leaves out losses that are still untold, and
+ * may call the callbacks of earlier commits.
+ */
+void krc_store_positions(krc *handle);
+
+/* Waits until no other thread uses the offset store.  It calls no callback, and a failure that none will
+ * report becomes a note. */
+void krc_commits_join_writer(krc *handle);
+
+/* Like krc_commits_join_writer, but it also writes the commit that is queued for the store. */
+void krc_commits_flush_store(krc *handle);
+
+/* Makes the last automatic commit, and stores the positions that krc has chosen. */
+void krc_commit_before_close(krc *handle);
+
+/* Completes the commits to an offset store and their copy, and abandons all others. */
+void krc_close_commit_jobs(krc *handle);
+
 static inline void krc_commits_close(krc *handle)
 {
-    if (handle->commits.timer.before_close != NULL)
-        handle->commits.timer.before_close(handle);
-    if (handle->commits.ops != NULL)
-        handle->commits.ops->close(handle);
-    if (handle->commits.timer.close != NULL)
+    if (handle->commits.timer.is_running)
+        krc_commit_before_close(handle);
+    krc_close_commit_jobs(handle);
+    if (handle->commits.timer.is_running)
         handle->commits.timer.close(handle);
 }
 
 /* After krc_commits_close: returns whether the application's event loop must keep running for the
  * last copy to the group.  Call it until it returns false. */
-static inline bool krc_commits_linger(krc *handle)
-{
-    return handle->commits.mirror != NULL && handle->commits.ops->lingers(handle);
-}
+bool krc_commits_linger(krc *handle);
 
 /* ---- Committing ------------------------------------------------------------------------------ */
 
@@ -184,13 +171,6 @@ void krc_renew_idle_offsets(krc *handle);
 int krc_await_upkeep(krc *handle, krc_error *error) KRC_MUST_USE;
 
 /* ---- Timed commits, and warnings about unfinished work --------------------------------------- */
-
-#define KRC_NOTHING_FINISHED                                                                     \
-    "enable.auto.commit commits only finished records, and the program has finished none: call " \
-    "ack or done for each batch (in C, krc_ack or krc_done)"
-
-/* Points to krc_commit_timer_start, or is NULL if the program links no code that acknowledges. */
-extern void (*krc_linked_commit_timer)(krc *handle);
 
 /* Starts the timer with which polls commit under enable.auto.commit, and check whether commits are
  * held back. */

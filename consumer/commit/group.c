@@ -45,8 +45,8 @@ bool krc_send_covers(const struct krc_assigned_partition *assigned)
     const struct krc_commit_job *job = krc_machine_of(assigned->krc)->sender;
     struct krc_chosen_offset key = {.topic = assigned->topic,
                                     .partition = assigned->place.partition};
-    return job->scope != KRC_COMMIT_COPY && job->scope != KRC_COMMIT_RENEWAL && job->count > 0 &&
-           bsearch(&key, job->offsets, job->count, sizeof key, by_topic) != NULL;
+    return job != NULL && job->scope != KRC_COMMIT_COPY && job->scope != KRC_COMMIT_RENEWAL &&
+           job->count > 0 && bsearch(&key, job->offsets, job->count, sizeof key, by_topic) != NULL;
 }
 
 static void drop_checks(struct krc_commit_job *job)

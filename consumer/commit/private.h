@@ -111,7 +111,6 @@ int krc_send_begin(krc *handle, struct krc_commit_job *job) KRC_MUST_USE;
  * returns 1 or an error. */
 int krc_send_advance(krc *handle, struct krc_commit_job *job) KRC_MUST_USE;
 bool krc_send_is_over(const struct krc_commit_job *job);
-bool krc_send_covers(const struct krc_assigned_partition *assigned);
 void krc_send_free(struct krc_commit_job *job);
 
 /* ---- mirror.c: except for the first one, these functions need handle->commits.mirror --------- */
@@ -156,9 +155,6 @@ void krc_commit_job_drop(krc *handle, struct krc_commit_job *job);
 /* Each begins its commit, which is due, if no other one is in the way. */
 void krc_positions_tick(krc *handle);
 void krc_renewal_tick(krc *handle, int64_t now_ms);
-
-/* Implements krc_commits_store_positions. */
-void krc_store_positions(krc *handle);
 
 /* Chooses the position of each partition whose work is all committed, if it has moved on since. */
 void krc_keep_passed_offsets(krc *handle);

@@ -106,8 +106,7 @@ static int await_job(krc *handle, struct krc_commit_job *job, krc_error *error)
     return end_job(handle, job, rc, error);
 }
 
-/* Waits for the writer's job, if there is one.  A failure that no callback reports becomes a note. */
-static void join_writer(krc *handle)
+void krc_commits_join_writer(krc *handle)
 {
     struct krc_commit_job *job = krc_machine_of(handle)->writer;
     krc_error error;
@@ -204,7 +203,7 @@ static int check_destination(const krc *handle, krc_error *error)
 
 int krc_commit_job_run(krc *handle, struct krc_commit_job *job, krc_error *error)
 {
-    join_writer(handle);
+    krc_commits_join_writer(handle);
     int rc = check_destination(handle, &job->result);
     if (rc >= 0)
         rc = start_job(handle, job, KRC_IN_THIS_CALL);
@@ -258,7 +257,7 @@ enum waiting { QUIETLY, WITH_CALLBACKS };
 
 static int await_running(krc *handle, enum waiting waiting, krc_error *error)
 {
-    join_writer(handle);
+    krc_commits_join_writer(handle);
     int rc = handle->store == NULL ? join_sender(handle, error) : KRC_OK;
     if (waiting == WITH_CALLBACKS)
         report_results(handle);
@@ -282,7 +281,7 @@ static int await_requested(krc *handle, enum waiting waiting, krc_error *error)
     return rc;
 }
 
-static void flush_store(krc *handle)
+void krc_commits_flush_store(krc *handle)
 {
     if (handle->store != NULL)
         await_requested(handle, QUIETLY, NULL);
@@ -293,7 +292,7 @@ int krc_await_commits(krc *handle, krc_error *error)
 {
     if (krc_commits_to_group(handle) && !handle->is_embedded)
         return await_requested(handle, WITH_CALLBACKS, error);
-    flush_store(handle);
+    krc_commits_flush_store(handle);
     return KRC_OK;
 }
 
@@ -323,7 +322,7 @@ static void begin_copy(krc *handle, int64_t time_ms)
         end_job(handle, job, rc, NULL);
 }
 
-static int follow_store(krc *handle, krc_error *error)
+int krc_follow_store(krc *handle, krc_error *error)
 {
     KRC_TRY(krc_mirror_read_back(handle, error));
     begin_copy(handle, handle->client->cluster.link.now_ms);
@@ -348,18 +347,18 @@ void krc_copy_to_group(krc *handle)
 
 /* ---- Polls and closing ---------------------------------------------------------------------- */
 
-static bool has_result(const krc *handle)
+bool krc_has_commit_result(const krc *handle)
 {
     const struct krc_commit_machine *m = &handle->commits.machine;
     return m->reporting != NULL || (m->writer != NULL && krc_write_is_over(m->writer)) ||
            (m->sender != NULL && krc_send_is_over(m->sender));
 }
 
-static void advance_jobs(krc *handle)
+void krc_advance_commit_jobs(krc *handle)
 {
     const struct krc_commit_machine *m = krc_machine_of(handle);
     if (m->writer != NULL && krc_write_is_over(m->writer))
-        join_writer(handle);
+        krc_commits_join_writer(handle);
     if (m->sender != NULL)
         poll_sender(handle, m->sender);
     if (handle->commits.mirror != NULL)
@@ -369,11 +368,13 @@ static void advance_jobs(krc *handle)
         resume_queued(handle, KRC_IN_BACKGROUND);
 }
 
-static bool linger_for_copy(krc *handle)
+bool krc_commits_linger(krc *handle)
 {
     const struct krc_commit_machine *m = krc_machine_of(handle);
+    if (handle->commits.mirror == NULL)
+        return false;
     if (handle->is_embedded)
-        advance_jobs(handle);
+        krc_advance_commit_jobs(handle);
     if (m->sender != NULL && handle->is_embedded &&
         krc_loop_now_ms() < handle->client->cluster.alarm_ms)
         return true;
@@ -383,10 +384,10 @@ static bool linger_for_copy(krc *handle)
     return false;
 }
 
-static void close_commits(krc *handle)
+void krc_close_commit_jobs(krc *handle)
 {
     const struct krc_commit_machine *m = krc_machine_of(handle);
-    flush_store(handle);
+    krc_commits_flush_store(handle);
     if (handle->commits.mirror != NULL) {
         krc_limit_closing(handle);
         handle->client->cluster.alarm_ms = handle->client->call_ends_ms;
@@ -415,21 +416,12 @@ int krc_commit_job_add_caller(struct krc_commit_job *job, krc_committed_fn *done
 int krc_commit_job_new(krc *handle, enum krc_commit_scope scope, krc_committed_fn *done, void *arg,
                        struct krc_commit_job **out, krc_error *error)
 {
-    static const struct krc_commit_hooks ops = {.advance = advance_jobs,
-                                                .follow_store = follow_store,
-                                                .join_writer = join_writer,
-                                                .flush_store = flush_store,
-                                                .has_result = has_result,
-                                                .is_sending = krc_send_covers,
-                                                .close = close_commits,
-                                                .lingers = linger_for_copy};
     struct krc_commit_job *job = calloc(1, sizeof *job);
     if (job == NULL || krc_commit_job_add_caller(job, done, arg, NULL) < 0) {
         free(job);
         return krc_fail_nomem(error, sizeof *job);
     }
     job->scope = scope;
-    handle->commits.ops = &ops;
     if (!handle->commits.has_committed && !krc_is_upkeep(scope))
         handle->commits.has_committed = handle->commits.is_renewal_due = true;
     *out = job;

@@ -4,26 +4,11 @@
 
 #include "consumer/commit/machine.h"
 
-struct krc_assigned_partition;
-
-/* What a reader needs of commits.  commits.h describes each operation. */
-struct krc_commit_hooks {
-    void (*advance)(krc *handle);
-    int (*follow_store)(krc *handle, krc_error *error);
-    void (*join_writer)(krc *handle);
-    void (*flush_store)(krc *handle);
-    bool (*has_result)(const krc *handle);
-    bool (*is_sending)(const struct krc_assigned_partition *assigned);
-    void (*close)(krc *handle);
-    bool (*lingers)(krc *handle);
-};
-
 struct krc_commit_timer {
-    void (*tick)(krc *handle); /* called in each poll; NULL until the timer is started */
-    int (*commit)(krc *handle, krc_error *error); /* begins a timed commit */
-    /* These are called before and after the other commits are closed. */
-    void (*before_close)(krc *handle), (*close)(krc *handle);
-    void (*store_positions)(krc *handle); /* see krc_commits_store_positions */
+    bool is_running; /* a consumer starts it when it may have something to commit */
+    /* krc_begin_staging replaces these.  One begins a timed commit, and one ends krc_commits_close. */
+    int (*commit)(krc *handle, krc_error *error);
+    void (*close)(krc *handle);
     /* When the next commit is due, and when to check next whether commits are held back. */
     int64_t commit_ms, watch_ms;
     int64_t passed_ms; /* when to store the offsets without records that follow a commit */
@@ -40,8 +25,6 @@ struct krc_commit_timer {
 };
 
 struct krc_commits {
-    /* The first commit sets this table, so a program that never commits links none of it. */
-    const struct krc_commit_hooks *ops;
     struct krc_commit_machine machine;
     struct krc_commit_timer timer;
     struct krc_staging *staging; /* NULL unless krc_begin_staging was called */

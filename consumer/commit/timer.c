@@ -25,7 +25,9 @@ void krc_note_unfinished(krc *handle)
         return;
     timer->finishing = KRC_FINISHING_KNOWN;
     if (handle->config->auto_commit)
-        krc_note_kind(handle, KRC_KIND_COMMIT_HELD, "", KRC_NOTHING_FINISHED);
+        krc_note_kind(handle, KRC_KIND_COMMIT_HELD, "",
+                      "enable.auto.commit commits only finished records, and the program has "
+                      "finished none: call ack or done for each batch (in C, krc_ack or krc_done)");
     else
         krc_note_slip(handle, KRC_SLIP_NO_COMMIT,
                       "a commit includes only finished records, and the program has finished none, "
@@ -197,7 +199,7 @@ KRC_COLD static void watch(krc *handle, int64_t now_ms)
 /*
  * Runs the timer, and sets the next alarm.  With nothing unfinished, only the next commit is due.
  */
-static void tick(krc *handle)
+void krc_commit_timer_tick(krc *handle)
 {
     struct krc_commit_timer *timer = &handle->commits.timer;
     int64_t now_ms = krc_loop_now_ms();
@@ -217,7 +219,7 @@ static void tick(krc *handle)
 /* Returns whether commits can advance outside a poll, where the application expects no callback. */
 static bool may_advance_quietly(krc *handle)
 {
-    return handle->commits.timer.tick != NULL && !handle->is_attached && handle->leaving == NULL &&
+    return handle->commits.timer.is_running && !handle->is_attached && handle->leaving == NULL &&
            handle->reader.hooks == NULL && !krc_has_asked_job(krc_machine_of(handle));
 }
 
@@ -231,7 +233,7 @@ void krc_commit_timer_catch_up(krc *handle)
     if (krc_machine_of(handle)->sender != NULL && krc_loop_is_overdue(handle->client->loop))
         krc_loop_wait(handle->client->loop, 0);
     if (krc_is_committing(handle))
-        handle->commits.ops->advance(handle);
+        krc_advance_commit_jobs(handle);
     commit_if_due(handle, now_ms);
 }
 
@@ -292,7 +294,7 @@ static void commit_on_close(krc *handle)
 }
 
 /* A program that closes because of a loss's event must not meet that loss in its next run. */
-static void before_close(krc *handle)
+void krc_commit_before_close(krc *handle)
 {
     if (handle->untaken.count == 0)
         krc_tell_urgent(handle);
@@ -335,13 +337,11 @@ static void close_timer(krc *handle)
 void krc_commit_timer_start(krc *handle)
 {
     const krc_config *config = handle->config;
-    if (handle->commits.timer.tick != NULL || !krc_has_offsets(handle))
+    if (handle->commits.timer.is_running || !krc_has_offsets(handle))
         return;
     handle->commits.timer = (struct krc_commit_timer){
-        .tick = tick,
+        .is_running = true,
         .commit = commit_finished,
-        .before_close = before_close,
-        .store_positions = krc_store_positions,
         .close = close_timer,
         .commit_ms =
             config->auto_commit ? krc_loop_now_ms() + config->commit_interval_ms : INT64_MAX};
@@ -362,13 +362,4 @@ void krc_commits_expect_work(krc *handle)
 {
     krc_commit_timer_start(handle);
     handle->commits.timer.finishing = KRC_FINISHING_KNOWN;
-}
-
-/*
- * Registers the commit timer.  libkrc.so always contains this file; with libkrc.a, it is linked
- * only into a program that acknowledges.
- */
-__attribute__((constructor)) static void announce_timer(void)
-{
-    krc_linked_commit_timer = krc_commit_timer_start;
 }

@@ -154,6 +154,9 @@ struct krc_membership {
     char why[300];      /* in the state REFUSED, the coordinator's error message */
 };
 
+/* Returns the index of a partition in `owned`, or where to insert it. */
+size_t krc_member_place_of(const struct krc_membership *member, const struct krc_topic *topic,
+                           int32_t partition);
 struct krc_owned_partition *krc_member_find(const struct krc_membership *member,
                                             const struct krc_topic *topic, int32_t partition);
 /* Returns whether the member may commit offsets for the partition. */

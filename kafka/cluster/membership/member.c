@@ -512,12 +512,6 @@ void krc_member_fenced(struct krc_membership *member, int16_t error_code)
     }
 }
 
-void krc_member_heartbeat_now(struct krc_membership *member)
-{
-    int64_t now_ms = member->link->now_ms, first_ms = member->backoff.not_before_ms;
-    member->next_heartbeat_ms = first_ms > now_ms ? first_ms : now_ms;
-}
-
 bool krc_member_is_eager(const struct krc_membership *member)
 {
     return member->settings.is_classic &&

@@ -7,6 +7,7 @@
  *
  *   member.c             the state machine and the clock
  *   assigned.c           assignments, and the partitions that we own
+ *   owned.c              what a commit needs of those partitions
  *   subscribed.c         topics and patterns that we subscribe to
  *   consumer_protocol.c  KIP-848 (group.protocol=consumer)
  *   classic_protocol.c   the classic protocol; leader_plan.c assigns when we are the leader

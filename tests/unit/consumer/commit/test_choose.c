@@ -92,14 +92,9 @@ static struct krc_commit_rules rules_with(enum krc_reset_policy policy)
     return rules;
 }
 
-static void tick(krc *h)
-{
-    (void)h;
-}
-
 START_TEST(only_a_reader_that_resumes_commits_more_than_its_work)
 {
-    handle.commits.timer.tick = tick;
+    handle.commits.timer.is_running = true;
     join_group();
     a->start = KRC_STORED;
     ck_assert(rules_with(KRC_RESET_LATEST).keeps_start);
@@ -118,7 +113,7 @@ END_TEST
 START_TEST(a_chosen_position_is_stored_only_while_it_is_valid_and_reached)
 {
     static char member_id[] = "m";
-    handle.commits.timer.tick = tick;
+    handle.commits.timer.is_running = true;
     join_group();
     a->start = KRC_STORED;
     a->chosen = (struct krc_chosen_position){.mark.offset = 20, .opening = _i == 1 ? 2 : 1};
@@ -138,7 +133,7 @@ END_TEST
 /* krc has chosen offset 20 for a partition that has resumed, and nothing unfinished precedes it. */
 static void choose_position(void)
 {
-    handle.commits.timer.tick = tick;
+    handle.commits.timer.is_running = true;
     a->start = KRC_STORED;
     a->resumes = true;
     a->chosen = (struct krc_chosen_position){.mark.offset = 20,

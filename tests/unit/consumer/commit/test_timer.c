@@ -91,7 +91,7 @@ FAKE(void, krc_tell_urgent, krc *h)
     tellings++;
 }
 
-static void advance(krc *h)
+FAKE(void, krc_advance_commit_jobs, krc *h)
 {
     ck_assert(h == &handle);
     step(NULL, "advance");
@@ -118,9 +118,7 @@ static void use_reader(void)
 
 static void begin(void)
 {
-    static const struct krc_commit_hooks ops = {.advance = advance};
     begin_bare();
-    handle.commits.ops = &ops;
     config.auto_commit = true;
     config.commit_interval_ms = INTERVAL_MS;
     krc_assigned_changed(a);
@@ -131,7 +129,7 @@ static int poll_after(int64_t ms)
 {
     krc_commit_timer_start(&handle);
     pass_time(ms);
-    handle.commits.timer.tick(&handle);
+    krc_commit_timer_tick(&handle);
     return (int)krc_least(client.cluster.alarm_ms - now_ms, INT32_MAX);
 }
 
@@ -222,7 +220,7 @@ static bool never_called(void *arg)
 static void close_with(const char *expected)
 {
     client.call_ends_ms = INT64_MAX;
-    DOES(handle.commits.timer.before_close(&handle), expected);
+    DOES(krc_commit_before_close(&handle), expected);
 }
 
 START_TEST(closing_makes_the_last_automatic_commit)
@@ -286,7 +284,6 @@ static void never_commit(void)
 {
     config.auto_commit = false;
     config.max_poll_interval_ms = MAX_POLL_MS;
-    handle.commits.ops = NULL;
     choice.mark.offset = 5;
     join_group();
 }
@@ -516,6 +513,8 @@ START_TEST(a_commit_between_polls_is_no_poll)
     DOES(krc_commit_between_polls(&handle), "");
     use_store();
     krc_commit_timer_start(&handle);
+    DOES(krc_commit_between_polls(&handle), "");
+    handle.commits.mirror = (void *)&handle;
     DOES(krc_commit_between_polls(&handle), "advance");
     join_group();
     member.polled_ms = 7;
