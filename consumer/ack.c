@@ -45,7 +45,7 @@ static int acknowledge(struct krc_assigned_partition *assigned, int64_t next_off
         expect_commit(assigned);
     if (handle->assigner != NULL && handle->assigner->heartbeat != NULL)
         handle->assigner->heartbeat(handle);
-    if (handle->config->auto_commit)
+    if (krc_has_timed_commits(handle))
         krc_commit_timer_catch_up(handle);
     return rc;
 }

@@ -85,7 +85,7 @@ static int attach(krc *handle, struct sqlite3 *db, krc_error *error)
                         "cannot attach a database after partitions were assigned: attach it first");
     if (handle->client != NULL && handle->client->cluster.member != NULL)
         return krc_fail(error, KRC_E_STATE, "cannot attach a database to a member of a group");
-    if (handle->config->auto_commit)
+    if (krc_commits_at(handle, KRC_AT_TIMER))
         return krc_fail(error, KRC_E_STATE,
                         "cannot attach a database with enable.auto.commit: call krc_commit inside "
                         "your transactions");

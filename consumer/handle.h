@@ -7,6 +7,7 @@
 #include <stdatomic.h>
 
 #include "consumer/cluster_check.h"
+#include "consumer/commit/modes.h"
 #include "consumer/commit/state.h"
 #include "consumer/driver/client.h"
 #include "consumer/origin.h"
@@ -23,6 +24,7 @@ struct krc_chosen_position {
     /* The mark is valid only while the partition has these values.  `opening` is 0 without a mark. */
     uint64_t opening;
     uint32_t seek_generation;
+    enum krc_commit_occasion occasion; /* KRC_AT_START, KRC_AT_IDLE or KRC_AT_LOSS */
     bool awaits_step; /* a loss was reported, and the position is about to pass it */
     bool is_step;     /* the mark passes a loss, and no batch was delivered before it */
     bool is_returned; /* krc_read has returned that loss */

@@ -85,7 +85,7 @@ int krc_open_handle(krc **out, const krc_config *config, struct uv_loop_s *loop,
         krc_close(handle);
         return rc;
     }
-    if (config->auto_commit || handle->store != NULL)
+    if (krc_commits_at(handle, KRC_AT_TIMER) || handle->store != NULL)
         krc_commit_timer_start(handle);
     *out = handle;
     return KRC_OK;

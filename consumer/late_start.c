@@ -35,7 +35,7 @@ int krc_judge_addition(struct krc_assigned_partition *assigned, krc_error *error
     if (recorded < 0) {
         assigned->count_to_record = assigned->is_new ? partition : krc_topic_live_partitions(topic);
         handle->has_counts_to_record = true;
-        if (assigned->stored.found && krc_stores_positions(handle))
+        if (assigned->stored.found && krc_commits_at(handle, KRC_AT_IDLE))
             krc_commits_expect_positions(handle);
     } else if (partition >= recorded && handle->config->reset_policy != KRC_RESET_NONE) {
         assigned->is_new = true;
@@ -47,19 +47,23 @@ int krc_judge_addition(struct krc_assigned_partition *assigned, krc_error *error
 
 /* ---- Positions that krc chooses -------------------------------------------------------------- */
 
-static bool keep_mark(struct krc_assigned_partition *assigned, struct krc_work_mark mark)
+/* The step over a loss is kept in any mode, because the mode may still change. */
+static bool keep_mark(struct krc_assigned_partition *assigned, struct krc_work_mark mark,
+                      enum krc_commit_occasion occasion)
 {
     struct krc_chosen_position *chosen = &assigned->chosen;
     bool is_step = chosen->awaits_step && !assigned->work.has_delivered;
+    occasion = chosen->awaits_step ? KRC_AT_LOSS : occasion;
     chosen->awaits_step = false;
-    if (!assigned->resumes || !(is_step || krc_stores_positions(assigned->krc)))
+    if (!assigned->resumes || !(is_step || krc_stores_position_at(assigned->krc, occasion)))
         return false;
     chosen->mark = mark;
+    chosen->occasion = occasion;
     chosen->is_step = is_step;
     chosen->is_returned = false;
     chosen->opening = assigned->opening;
     chosen->seek_generation = assigned->tracker.offsets.seek_generation;
-    if (krc_may_store_positions(assigned->krc))
+    if (krc_commits_at(assigned->krc, occasion))
         krc_commits_expect_positions(assigned->krc);
     return true;
 }
@@ -68,7 +72,7 @@ KRC_COLD void krc_keep_position(struct krc_assigned_partition *assigned)
 {
     struct krc_work_mark mark = krc_position_mark(&assigned->tracker.offsets);
     mark.account = krc_account_join(&assigned->work.base, &mark.account);
-    keep_mark(assigned, mark);
+    keep_mark(assigned, mark, KRC_AT_IDLE);
 }
 
 /* Returns whether auto.offset.reset has chosen the start, and a restart could choose a later one. */
@@ -86,7 +90,7 @@ static void keep_start(struct krc_assigned_partition *assigned, int read)
 {
     int64_t start = assigned->tracker.offsets.start;
     struct krc_work_mark mark = {start, -1, {.from = start, .to = start}};
-    if (assigned->chosen.opening == 0 && !keep_mark(assigned, mark))
+    if (assigned->chosen.opening == 0 && !keep_mark(assigned, mark, KRC_AT_START))
         return;
     if (read == KRC_ITEM_WAIT && assigned->krc->client != NULL)
         assigned->chosen.start = KRC_START_DUE;

@@ -231,29 +231,6 @@ static inline bool krc_has_offsets(const krc *handle)
     return handle->store != NULL || (handle->client != NULL && handle->config->group_id[0] != '\0');
 }
 
-/* Returns whether krc may store at least the step over a loss without being asked. */
-static inline bool krc_may_store_positions(const krc *handle)
-{
-    if (handle->is_attached || handle->is_of_tool || !handle->commits.timer.is_running)
-        return false;
-    /* librdkafka's programs expect no commit unless it saves records. */
-    if (krc_is_staging(handle) || (handle->store != NULL && handle->config->asks_group))
-        return handle->config->reset_policy == KRC_RESET_LATEST && handle->member_id == NULL;
-    return !handle->config->commits_manually &&
-           (!krc_commits_only_if_asked(handle) || krc_is_in_group(handle));
-}
-
-/* Returns whether krc stores the positions that it chooses, for partitions that began at KRC_STORED. */
-static inline bool krc_stores_positions(const krc *handle)
-{
-    const krc_config *config = handle->config;
-    if (!krc_may_store_positions(handle) || handle->member_id != NULL ||
-        (handle->reader.hooks != NULL && !config->auto_commit))
-        return false;
-    return config->auto_commit || krc_is_staging(handle) || handle->store != NULL ||
-           krc_is_in_group(handle);
-}
-
 /* Returns whether auto.offset.reset may choose another start in the next run. */
 static inline bool krc_has_moving_start(const krc_config *config)
 {

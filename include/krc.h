@@ -1081,9 +1081,10 @@ struct krc_group_metadata {
 
 /*
  * Gets the member's current metadata.  Call it for each transaction.  The strings are valid until
- * the next call of this function, or krc_close.  From the first call on, krc no longer renews
- * offsets, and stores only the step over a loss in a partition that has delivered nothing.  The call
- * may wait for such a commit that is on its way.
+ * the next call of this function, or krc_close.  From the first call on, krc leaves the offsets to
+ * the producer: it no longer renews them, and commits finished records only if you ask, or if commits
+ * are automatic.  Before a partition's first record, it still stores a start that "latest" has
+ * chosen, or the step over a loss.  The call may wait for such a commit.
  *   - KRC_E_STATE: no group was joined.
  *   - KRC_E_FENCED: the consumer is currently not a member.
  */

@@ -176,7 +176,7 @@ simulate: $(BUILD)/simulate ## readers and restores in a simulated cluster with 
 
 # ---- Generated pages, public header --------------------------------------------------------------
 
-GENERATED := $(patsubst %,docs/reference/%.md,findings gaps properties metrics krc krc-admin krc-bindings) \
+GENERATED := $(patsubst %,docs/reference/%.md,findings gaps commits properties metrics krc krc-admin krc-bindings) \
              $(addprefix docs/reference/,krc krc-admin krc-bindings commands) \
              $(if $(filter release,$(VARIANT)),docs/reference/python) \
              docs/internals/states.md examples/saver/saver.c
@@ -197,6 +197,10 @@ $(C_REFERENCE): %: %.md ;
 
 $(patsubst %,$(REFERENCE)/%.md,findings gaps properties metrics): $(REFERENCE)/%: $(GENERATOR)/%
 	@mkdir -p $(@D) && cp $< $@
+
+# Only the lines between two comments are generated.
+$(REFERENCE)/commits.md: $(GENERATOR)/commits.md docs/reference/commits.md
+	@mkdir -p $(@D) && sed -e '/<!-- tables -->/r $<' -e '/<!-- tables -->/,/<!-- end -->/{/<!--/!d}' $(word 2,$^) > $@
 
 # Each machine's page becomes a section.
 $(BUILD)/docs/internals/states.md: $(GENERATOR)/offsets.md $(GENERATOR)/groups.md

@@ -36,10 +36,8 @@ static struct krc_choice choose_by(const struct krc_assigned_partition *assigned
 /* Other programs may acknowledge records that they save only before their next commit. */
 static bool may_include_work(const struct krc_assigned_partition *assigned)
 {
-    const krc *handle = assigned->krc;
     return !krc_has_uncommitted_work(assigned) ||
-           (!krc_is_staging(handle) && !handle->config->commits_manually &&
-            (handle->config->auto_commit || krc_is_in_group(handle)));
+           krc_action_at(assigned->krc, KRC_AT_LOSS) == KRC_COMMITS_PASS;
 }
 
 /* Returns the position that krc has chosen, unless it is stored, or unfinished work precedes it. */
@@ -58,36 +56,42 @@ static struct krc_choice chosen_position(const struct krc_assigned_partition *as
     return is_reached ? (struct krc_choice){chosen->mark, .is_tentative = true} : nothing;
 }
 
-/*
- * A program that commits for itself could not pass a loss at which each run fails before its commit.
- * One that has finished nothing may only be looking, and must leave the loss to the group's application.
- */
-static bool stores_step(const struct krc_assigned_partition *assigned)
+/* A program that commits for itself could not pass a loss at which each run fails before its commit. */
+static bool stores_first_step(const struct krc_assigned_partition *assigned)
 {
     const krc *handle = assigned->krc;
-    if (!assigned->chosen.is_step || !krc_may_store_positions(handle))
+    if (!assigned->chosen.is_step || !krc_commits_at(handle, KRC_AT_LOSS))
         return false;
     if (handle->reader.hooks != NULL)
         return assigned->chosen.is_returned;
-    return handle->member_id != NULL || handle->commits.timer.finishing == KRC_FINISHING_KNOWN;
+    return krc_action_at(handle, KRC_AT_LOSS) == KRC_COMMITS_FIRST ||
+           handle->commits.timer.finishing == KRC_FINISHING_KNOWN;
 }
 
-/* A reader that has chosen its own start, as tools do, commits only work that it has finished. */
+/* A reader that has chosen its own start commits only work that it has finished. */
+static bool stores_at(const struct krc_assigned_partition *assigned,
+                      enum krc_commit_occasion occasion)
+{
+    return assigned->start == KRC_STORED && krc_stores_position_at(assigned->krc, occasion);
+}
+
 struct krc_choice krc_committable(const struct krc_assigned_partition *assigned,
                                   enum krc_commit_scope scope)
 {
     const krc *handle = assigned->krc;
-    bool stores = assigned->start == KRC_STORED && krc_stores_positions(handle);
-    struct krc_commit_rules rules = {.is_asked = scope == KRC_COMMIT_ALL,
-                                     .keeps_start = stores && krc_has_moving_start(handle->config),
-                                     .keeps_passed = stores && handle->config->auto_commit};
+    struct krc_commit_rules rules = {
+        .is_asked = scope == KRC_COMMIT_ALL,
+        .keeps_start = krc_has_moving_start(handle->config) && stores_at(assigned, KRC_AT_START),
+        .keeps_passed = stores_at(assigned, KRC_AT_IDLE) && krc_commits_at(handle, KRC_AT_TIMER)};
     if (scope == KRC_COMMIT_REVOKED && assigned->revocation != KRC_REVOKE_WILL_COMMIT)
         return nothing;
     if (!rules.is_asked && handle->reader.hooks != NULL && !assigned->resumes)
         return nothing; /* krc_read does not let a look at a topic move the group */
     struct krc_choice choice = scope == KRC_COMMIT_POSITIONS ? nothing : choose_by(assigned, rules);
-    return choice.mark.offset < 0 && (stores || stores_step(assigned)) ? chosen_position(assigned)
-                                                                       : choice;
+    if (choice.mark.offset < 0 &&
+        (stores_at(assigned, assigned->chosen.occasion) || stores_first_step(assigned)))
+        return chosen_position(assigned);
+    return choice;
 }
 
 void krc_release_start(struct krc_assigned_partition *assigned)

@@ -23,6 +23,18 @@ static inline bool krc_is_staging(const krc *handle)
     return handle->commits.staging != NULL;
 }
 
+/* Returns whether a transactional producer may be committing for the member. */
+static inline bool krc_has_producer(const krc *handle)
+{
+    return handle->member_id != NULL;
+}
+
+/* Returns whether the timer commits finished work or staged offsets. */
+static inline bool krc_has_timed_commits(const krc *handle)
+{
+    return handle->commits.timer.is_running && handle->commits.timer.commit_ms != INT64_MAX;
+}
+
 /* Makes the next poll store positions and partition counts, without waiting for a broker first. */
 static inline void krc_commits_expect_positions(krc *handle)
 {
@@ -35,13 +47,6 @@ static inline void krc_commits_expect_positions(krc *handle)
 static inline void krc_commits_expect_renewal(krc *handle)
 {
     handle->commits.is_renewal_due = true;
-}
-
-/* Returns whether only the application's own calls commit, and not a rebalance or krc_leave. */
-static inline bool krc_commits_only_if_asked(const krc *handle)
-{
-    return handle->config->commits_manually ||
-           (handle->reader.hooks != NULL && !handle->config->auto_commit);
 }
 
 /* Returns whether offsets that the application has named are on their way to the group. */
@@ -92,7 +97,7 @@ static inline int krc_commits_follow_store(krc *handle, krc_error *error)
 /* Makes the next timed commit due now, if there are timed commits. */
 static inline void krc_hasten_timed_commit(krc *handle)
 {
-    if (handle->commits.timer.is_running && handle->commits.timer.commit_ms != INT64_MAX)
+    if (krc_has_timed_commits(handle))
         handle->commits.timer.commit_ms = 0;
     krc_commits_advance(handle);
 }
@@ -172,15 +177,15 @@ int krc_await_upkeep(krc *handle, krc_error *error) KRC_MUST_USE;
 
 /* ---- Timed commits, and warnings about unfinished work --------------------------------------- */
 
-/* Starts the timer with which polls commit under enable.auto.commit, and check whether commits are
- * held back. */
+/* Starts the timer with which polls make timed commits, store positions, and check whether commits
+ * are held back. */
 void krc_commit_timer_start(krc *handle);
 
 /* Records that the application finishes records, and starts the timer. */
 void krc_commits_expect_work(krc *handle);
 
-/* Like krc_commits_expect_work, but it first overrides enable.auto.commit, for krc_read. */
-void krc_commits_set_automatic(krc *handle, bool is_automatic);
+/* Like krc_commits_expect_work, for the first krc_read, which changes the mode. */
+void krc_commits_expect_reading(krc *handle);
 
 /* These begin a timed commit that is due, in krc_ack and in the heartbeat thread.  They call no
  * callback of the application. */

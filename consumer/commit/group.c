@@ -245,7 +245,8 @@ static int judge_offset(krc *handle, struct krc_commit_job *job, size_t i)
     if (assigned == NULL || q->state != KRC_QUERY_DONE || q->rc < 0 ||
         (member != NULL && !krc_member_owns(member, q->topic, q->partition)))
         return 0;
-    if (handle->member_id != NULL && (assigned->work.has_delivered || !assigned->chosen.is_step))
+    bool precedes_records = assigned->chosen.is_step || assigned->chosen.occasion == KRC_AT_START;
+    if (krc_has_producer(handle) && (assigned->work.has_delivered || !precedes_records))
         return 0; /* a transactional producer may be committing by now */
     if (job->scope == KRC_COMMIT_RENEWAL) {
         assigned->was_committed = q->offset < 0;

@@ -71,13 +71,14 @@ static int64_t patience_ms(const struct krc_assigned_partition *assigned, struct
     const krc_config *config = assigned->krc->config;
     const struct krc_work *work = &assigned->work;
     int64_t short_ms = krc_sooner(PATIENCE_MS, config->max_poll_interval_ms);
+    bool is_timed = krc_commits_at(assigned->krc, KRC_AT_TIMER);
     if (hold.cause == KRC_HOLD_SEEK)
-        return config->auto_commit ? short_ms : INT64_MAX;
+        return is_timed ? short_ms : INT64_MAX;
     if (krc_work_is_waiting(work, hold))
         return short_ms;
     if (hold.cause == KRC_HOLD_RELEASED)
         return work->has_workers ? short_ms : INT64_MAX;
-    return work->has_workers || config->auto_commit ? config->max_poll_interval_ms : INT64_MAX;
+    return work->has_workers || is_timed ? config->max_poll_interval_ms : INT64_MAX;
 }
 
 bool krc_watch_holds(krc *handle, int64_t now_ms)

@@ -108,7 +108,7 @@ void krc_store_positions(krc *handle)
 {
     krc_error error;
     bool is_due = handle->commits.are_positions_due && handle->has_counts_to_record;
-    if (!krc_may_store_positions(handle) || (handle->is_embedded && handle->store == NULL))
+    if (!krc_commits_at(handle, KRC_AT_LOSS) || (handle->is_embedded && handle->store == NULL))
         return;
     for (const struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next)
         is_due = is_due || has_position(a);

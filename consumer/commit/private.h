@@ -1,6 +1,7 @@
 /*
  * What the files of commits share.  A file calls only files that are listed above it:
  *
+ *     modes.c             who commits, and when: the table of modes.h (no I/O)
  *     machine.c           the states of a commit, and when another one may begin (no I/O)
  *     holds.c, choose.c   what holds commits back; which offsets a commit covers (no I/O)
  *     seeks.c             looks up where seeks have led

@@ -52,7 +52,8 @@ static enum krc_response_action take_description(struct krc_request *request,
 static void ask_for_past_members(krc *handle)
 {
     struct krc_cluster *cluster = &handle->client->cluster;
-    if (handle->commits.inquiry != NULL || cluster->member != NULL || !handle->config->auto_commit)
+    if (handle->commits.inquiry != NULL || cluster->member != NULL ||
+        !krc_commits_at(handle, KRC_AT_TIMER))
         return;
     struct krc_coordinator *coordinator =
         krc_coordinator_of(&cluster->coordinators, KRC_GROUP, handle->config->group_id);
@@ -78,12 +79,12 @@ static void ask_for_past_members(krc *handle)
 /* With an offset store, mirror.c sends all of the store's offsets in each run. */
 static bool renews(const krc *handle)
 {
-    if (!krc_commits_to_group(handle) || handle->store != NULL || handle->member_id != NULL)
+    if (!krc_commits_to_group(handle) || handle->store != NULL || krc_has_producer(handle))
         return false;
     /* A run without new records counts as committing, but a program that has only looked does not. */
     if (handle->joining == KRC_NOT_JOINED)
         return handle->commits.has_committed ||
-               (handle->config->auto_commit && handle->unfinished == 0);
+               (krc_commits_at(handle, KRC_AT_TIMER) && handle->unfinished == 0);
     return handle->joining == KRC_JOINED && !krc_member_of(handle)->settings.is_classic;
 }
 

@@ -154,7 +154,7 @@ int krc_begin_staging(krc *handle, int interval_ms, enum krc_staging_mode mode, 
                         "the interval of staged commits must be 1 ms or more");
     if (handle->commits.staging != NULL)
         return krc_fail(error, KRC_E_STATE, "krc_begin_staging was already called");
-    if (handle->store != NULL || !krc_has_offsets(handle) || handle->config->auto_commit)
+    if (handle->store != NULL || !krc_has_offsets(handle) || krc_commits_at(handle, KRC_AT_TIMER))
         return krc_fail(error, KRC_E_STATE,
                         "staged offsets need a cluster and group.id, and cannot be combined with "
                         "an offset store or enable.auto.commit");

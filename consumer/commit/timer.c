@@ -1,5 +1,5 @@
 /*
- * The periodic work of polls: committing finished work under enable.auto.commit, and checking what
+ * The periodic work of polls: timed commits of finished work, and checking what
  * holds commits back.  No caller waits for a timed commit, so a failure is reported as a note, and
  * the next commit tries again.
  */
@@ -20,11 +20,12 @@ static bool has_unfinished(const krc *handle, bool only_released)
 void krc_note_unfinished(krc *handle)
 {
     struct krc_commit_timer *timer = &handle->commits.timer;
-    if ((!handle->config->auto_commit && timer->vain_commit_ms == 0) ||
-        timer->finishing == KRC_FINISHING_KNOWN || !has_unfinished(handle, false))
+    bool is_timed = krc_commits_at(handle, KRC_AT_TIMER);
+    if ((!is_timed && timer->vain_commit_ms == 0) || timer->finishing == KRC_FINISHING_KNOWN ||
+        !has_unfinished(handle, false))
         return;
     timer->finishing = KRC_FINISHING_KNOWN;
-    if (handle->config->auto_commit)
+    if (is_timed)
         krc_note_kind(handle, KRC_KIND_COMMIT_HELD, "",
                       "enable.auto.commit commits only finished records, and the program has "
                       "finished none: call ack or done for each batch (in C, krc_ack or krc_done)");
@@ -104,17 +105,19 @@ static bool has_resumed_reading(const krc *handle)
 /* Returns the message for an application that has never committed, or NULL if it need not commit. */
 static const char *missing_commit(const krc *handle, bool is_leaving)
 {
-    const krc_config *config = handle->config;
-    if (config->auto_commit || config->commits_manually || handle->commits.has_committed ||
-        krc_is_staging(handle) || handle->noted_slips[KRC_SLIP_NO_COMMIT])
+    enum krc_commit_mode mode = krc_commit_mode_of(handle);
+    if (krc_commits_at(handle, KRC_AT_TIMER) || handle->config->commits_manually ||
+        handle->commits.has_committed || krc_is_staging(handle) ||
+        handle->noted_slips[KRC_SLIP_NO_COMMIT])
         return NULL;
-    if (!handle->is_attached && handle->member_id != NULL) /* its transactional producer commits */
+    if (mode == KRC_MODE_TRANSACTIONAL)
         return NULL;
     if (!handle->is_attached && handle->reader.hooks == NULL)
-        return krc_is_in_group(handle) && count_uncommitted(handle) > 0 && !is_leaving
+        return mode == KRC_MODE_MEMBER && count_uncommitted(handle) > 0 && !is_leaving
                    ? "this member has finished records, but has never committed, so its group will "
-                     "get them again: set enable.auto.commit=true and leave the group at the end, "
-                     "or commit regularly (in C, krc_leave and krc_commit)"
+                     "get them again: set enable.auto.commit=true in code and leave the group at "
+                     "the "
+                     "end, or commit regularly (in C, krc_leave and krc_commit)"
                    : NULL;
     if (!has_resumed_reading(handle))
         return NULL;
@@ -254,7 +257,7 @@ void krc_commit_between_polls(krc *handle)
 
 static bool is_expected_to_commit(const krc *handle)
 {
-    return handle->config->auto_commit || krc_is_in_group(handle) || handle->is_attached ||
+    return krc_commits_at(handle, KRC_AT_CLOSE) || krc_is_in_group(handle) || handle->is_attached ||
            handle->commits.timer.vain_commit_ms != 0;
 }
 
@@ -275,7 +278,7 @@ static int commit_without_flush(krc *handle, krc_error *error)
 /* If work is unsaved, an error has said already that nothing more is committed. */
 static bool commits_on_close(const krc *handle)
 {
-    return handle->config->auto_commit && handle->reader.unsaved == KRC_NOTHING_UNSAVED;
+    return krc_commits_at(handle, KRC_AT_CLOSE) && handle->reader.unsaved == KRC_NOTHING_UNSAVED;
 }
 
 /* Commits what the timer would have committed.  An embedded consumer cannot wait for its group. */
@@ -334,28 +337,28 @@ static void close_timer(krc *handle)
     krc_close_renewal(handle);
 }
 
+static int64_t first_commit_ms(const krc *handle)
+{
+    bool is_timed = krc_commits_at(handle, KRC_AT_TIMER);
+    return is_timed ? krc_loop_now_ms() + handle->config->commit_interval_ms : INT64_MAX;
+}
+
 void krc_commit_timer_start(krc *handle)
 {
-    const krc_config *config = handle->config;
     if (handle->commits.timer.is_running || !krc_has_offsets(handle))
         return;
-    handle->commits.timer = (struct krc_commit_timer){
-        .is_running = true,
-        .commit = commit_finished,
-        .close = close_timer,
-        .commit_ms =
-            config->auto_commit ? krc_loop_now_ms() + config->commit_interval_ms : INT64_MAX};
+    handle->commits.timer = (struct krc_commit_timer){.is_running = true,
+                                                      .commit = commit_finished,
+                                                      .close = close_timer,
+                                                      .commit_ms = first_commit_ms(handle)};
     krc_wake_embedded(handle);
 }
 
-void krc_commits_set_automatic(krc *handle, bool is_automatic)
+void krc_commits_expect_reading(krc *handle)
 {
-    struct krc_commit_timer *timer = &handle->commits.timer;
-    handle->config->auto_commit = is_automatic;
     krc_commits_expect_work(handle);
     if (!krc_is_staging(handle))
-        timer->commit_ms =
-            is_automatic ? krc_loop_now_ms() + handle->config->commit_interval_ms : INT64_MAX;
+        handle->commits.timer.commit_ms = first_commit_ms(handle);
 }
 
 void krc_commits_expect_work(krc *handle)

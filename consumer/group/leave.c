@@ -53,7 +53,7 @@ static int commit_last(krc *handle, krc_error *error)
 {
     KRC_TRY(krc_await_commits(handle, error));
     krc_tell_urgent(handle);
-    if (!krc_commits_only_if_asked(handle))
+    if (krc_commits_at(handle, KRC_AT_LEAVE))
         return krc_commit_now(handle, KRC_COMMIT_ACKNOWLEDGED, error);
     krc_copy_to_group(handle);
     return KRC_OK;
@@ -73,7 +73,7 @@ static bool has_something_to_commit(const krc *handle)
 {
     if (krc_is_committing(handle))
         return true;
-    if (krc_commits_only_if_asked(handle))
+    if (!krc_commits_at(handle, KRC_AT_LEAVE))
         return false;
     for (const struct krc_assigned_partition *a = handle->changed; a != NULL; a = a->next_changed)
         if (krc_committable(a, KRC_COMMIT_ACKNOWLEDGED).mark.offset >= 0)
@@ -118,7 +118,7 @@ int krc_leave(krc *handle, krc_error *error)
     KRC_HOLD(handle);
     krc_error why = {0};
     const struct krc_reader_hooks *reader = handle->reader.hooks;
-    if (reader != NULL && handle->config->auto_commit && krc_has_offsets(handle) &&
+    if (reader != NULL && krc_commits_at(handle, KRC_AT_LEAVE) && krc_has_offsets(handle) &&
         check_leave(handle, NULL) < 0)
         return krc_return(reader->leave(handle, &why), &why, error);
     /* If the flush fails, so does the commit, but the member still leaves. */
@@ -155,7 +155,7 @@ void krc_advance_leaving(krc *handle)
 {
     struct krc_leaving *leaving = handle->leaving;
     if (leaving->step == LEAVING_ASKED && !krc_is_committing(handle)) {
-        bool asks_group = handle->alone == NULL && !krc_commits_only_if_asked(handle);
+        bool asks_group = handle->alone == NULL && krc_commits_at(handle, KRC_AT_LEAVE);
         int rc = asks_group ? krc_commit_begin(handle, KRC_COMMIT_ACKNOWLEDGED, on_committed,
                                                leaving, &leaving->error)
                             : commit_last(handle, &leaving->error);

@@ -125,7 +125,7 @@ int krc_revoke_assigned(struct krc_assigned_partition *assigned, krc_error *erro
     }
     if (is_needed(handle, assigned) || assigned->revocation == KRC_REVOKE_COMMITTING)
         return 0;
-    if (krc_commits_only_if_asked(handle))
+    if (!krc_commits_at(handle, KRC_AT_REVOCATION))
         return !krc_is_committing(handle);
     if (assigned->revocation == KRC_REVOKE_TRIED ||
         krc_committable(assigned, KRC_COMMIT_ACKNOWLEDGED).mark.offset < 0)

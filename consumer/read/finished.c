@@ -168,7 +168,7 @@ int krc_give_up_revoked(krc *handle, krc_error *error)
     for (struct krc_assigned_partition *a = handle->assigned; a != NULL; a = a->next) {
         if (a->revocation == KRC_REVOKE_NONE || finished_to(a) < 0)
             continue;
-        if (krc_commits_by_itself(handle))
+        if (krc_commits_at(handle, KRC_AT_REVOCATION))
             KRC_TRY(krc_acknowledge_finished(handle, KRC_WITHOUT_LAST_RECORD, error));
         krc_drop_open_batch(a);
     }

@@ -129,7 +129,7 @@ int krc_take_loss(krc *handle, krc_error *error)
     drop(&handle->reader, link);
     if (error->code != KRC_E_LOST || assigned == NULL || !assigned->resumes)
         return error->code;
-    if (krc_commits_by_itself(handle)) {
+    if (krc_commits_at(handle, KRC_AT_END)) {
         commit_past(assigned);
     } else if (assigned->chosen.mark.offset <= end) { /* else it also passes a later loss */
         assigned->chosen.is_returned = true;

@@ -18,16 +18,10 @@
 
 /* ---- finished.c ----------------------------------------------------------------------------- */
 
-/* Returns whether krc_read commits by itself.  Its first call decides that. */
-static inline bool krc_commits_by_itself(const krc *handle)
-{
-    return handle->config->auto_commit;
-}
-
 /* Returns whether a finished record may be committed without any further call of the application. */
 static inline bool krc_commits_unasked(const krc *handle)
 {
-    return krc_commits_by_itself(handle) && handle->reader.flush == NULL &&
+    return krc_commits_at(handle, KRC_AT_TIMER) && handle->reader.flush == NULL &&
            krc_has_offsets(handle) && (handle->has_stored_start || krc_is_in_group(handle));
 }
 

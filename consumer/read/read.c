@@ -46,13 +46,6 @@ static int leave_unjoined(krc *handle, krc_error *error)
     return rc;
 }
 
-static bool commits_manually(const krc *handle)
-{
-    const krc_config *config = handle->config;
-    return handle->is_attached || config->commits_manually || krc_is_staging(handle) ||
-           (!config->auto_commit && krc_config_given(config, "enable.auto.commit") != NULL);
-}
-
 KRC_COLD static int begin_reading(krc *handle, krc_error *error)
 {
     static const struct krc_reader_hooks hooks = {.acknowledge = krc_acknowledge_finished,
@@ -71,7 +64,8 @@ KRC_COLD static int begin_reading(krc *handle, krc_error *error)
     handle->reader.hooks = &hooks;
     handle->reader.is_manual_by_file =
         !handle->is_attached && krc_config_is_from_file(handle->config, "enable.auto.commit");
-    krc_commits_set_automatic(handle, !commits_manually(handle));
+    handle->config->auto_commit |= krc_config_given(handle->config, "enable.auto.commit") == NULL;
+    krc_commits_expect_reading(handle);
     if (logger->write == NULL)
         *logger = (struct krc_logger){.event = print_warning};
     for (size_t i = 0; i < handle->event_count; i++) { /* the events of earlier calls */
@@ -165,7 +159,7 @@ KRC_COLD static int finish_catching_up(krc *handle, krc_error *error)
 {
     bool has_timed_out = handle->reader.catching_up.has_timed_out;
     bool commits =
-        handle->end.shortfall.causes > 0 && krc_commits_by_itself(handle) && !has_timed_out;
+        handle->end.shortfall.causes > 0 && krc_commits_at(handle, KRC_AT_END) && !has_timed_out;
     krc_end_catching_up(handle);
     int verdict = krc_take_verdict(handle, error);
     if (has_timed_out)
@@ -187,7 +181,7 @@ KRC_COLD static int end_reading(krc *handle, krc_error *error)
     if (handle->end.has_given_up &&
         !has_tried) /* a dead group must not hide the verdict for ever */
         handle->end.step = KRC_RUN_COMMITS;
-    if (krc_commits_by_itself(handle) && handle->joining != KRC_LEFT && !has_tried)
+    if (krc_commits_at(handle, KRC_AT_END) && handle->joining != KRC_LEFT && !has_tried)
         KRC_TRY(krc_is_in_group(handle) ? handle->assigner->leave(handle, error)
                                         : commit_last(handle, error));
     if (has_loss(handle))
@@ -261,7 +255,7 @@ static inline bool deliver(struct krc_record_reader *reader, struct krc_message 
 static int64_t next_poll_ms(const krc *handle)
 {
     enum { POLL_INTERVAL_MS = 20 };
-    if (krc_is_in_group(handle) || (krc_commits_by_itself(handle) && krc_has_offsets(handle)))
+    if (krc_is_in_group(handle) || krc_has_timed_commits(handle))
         return krc_loop_coarse_ms() +
                krc_least(POLL_INTERVAL_MS, handle->config->commit_interval_ms);
     return INT64_MAX;

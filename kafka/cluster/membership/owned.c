@@ -14,7 +14,7 @@ static int compare(const struct krc_topic *a_topic, int32_t a, const struct krc_
 }
 
 size_t krc_member_place_of(const struct krc_membership *member, const struct krc_topic *topic,
-                       int32_t partition)
+                           int32_t partition)
 {
     size_t low = 0, high = member->owned_count;
     while (low < high) {

@@ -94,7 +94,6 @@ static struct krc_commit_rules rules_with(enum krc_reset_policy policy)
 
 START_TEST(only_a_reader_that_resumes_commits_more_than_its_work)
 {
-    handle.commits.timer.is_running = true;
     join_group();
     a->start = KRC_STORED;
     ck_assert(rules_with(KRC_RESET_LATEST).keeps_start);
@@ -113,10 +112,10 @@ END_TEST
 START_TEST(a_chosen_position_is_stored_only_while_it_is_valid_and_reached)
 {
     static char member_id[] = "m";
-    handle.commits.timer.is_running = true;
     join_group();
     a->start = KRC_STORED;
-    a->chosen = (struct krc_chosen_position){.mark.offset = 20, .opening = _i == 1 ? 2 : 1};
+    a->chosen = (struct krc_chosen_position){
+        .mark.offset = 20, .occasion = KRC_AT_IDLE, .opening = _i == 1 ? 2 : 1};
     a->tracker.offsets.seek_generation = _i == 2;
     a->work.committed = _i == 3 ? 20 : 5;
     a->work.progress = _i == 4 ? KRC_PROGRESS_SOUGHT : KRC_PROGRESS_SINCE_SEEK;
@@ -133,10 +132,10 @@ END_TEST
 /* krc has chosen offset 20 for a partition that has resumed, and nothing unfinished precedes it. */
 static void choose_position(void)
 {
-    handle.commits.timer.is_running = true;
     a->start = KRC_STORED;
     a->resumes = true;
     a->chosen = (struct krc_chosen_position){.mark.offset = 20,
+                                             .occasion = KRC_AT_IDLE,
                                              .opening = a->opening,
                                              .seek_generation = a->tracker.offsets.seek_generation};
     finished = 20;
@@ -185,10 +184,10 @@ START_TEST(a_position_includes_uncommitted_work_only_if_krc_may_commit_that_work
     ck_assert(stores_position());
     config.reset_policy = KRC_RESET_LATEST;
     config.asks_group = config.commits_manually = true;
-    ck_assert(krc_stores_positions(&handle) && !stores_position());
+    ck_assert(krc_commits_at(&handle, KRC_AT_IDLE) && !stores_position());
     config.commits_manually = false;
     handle.commits.staging = (void *)&handle;
-    ck_assert(krc_stores_positions(&handle) && !stores_position());
+    ck_assert(krc_commits_at(&handle, KRC_AT_IDLE) && !stores_position());
 }
 END_TEST
 

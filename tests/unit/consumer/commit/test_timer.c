@@ -473,13 +473,16 @@ END_TEST
 START_TEST(a_running_timer_can_be_switched_unless_offsets_are_staged)
 {
     krc_commit_timer_start(&handle);
-    krc_commits_set_automatic(&handle, false);
+    config.auto_commit = false;
+    krc_commits_expect_reading(&handle);
     RETURNS(poll_after(INTERVAL_MS), INT32_MAX, "");
-    krc_commits_set_automatic(&handle, true);
+    config.auto_commit = true;
+    krc_commits_expect_reading(&handle);
     RETURNS(poll_after(INTERVAL_MS - 1), 1, "");
     RETURNS(poll_after(1), INTERVAL_MS, "begin");
     handle.commits.staging = (void *)&handle;
-    krc_commits_set_automatic(&handle, false);
+    config.auto_commit = false;
+    krc_commits_expect_reading(&handle);
     RETURNS(poll_after(0), INTERVAL_MS, "");
 }
 END_TEST
