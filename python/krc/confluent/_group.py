@@ -66,6 +66,7 @@ class Group:
         """Brokers do not check generation -1, so a member that is out gets one that they refuse.
         So does one that libkrc has joined again, until the program has given up what it lost."""
         group = self.settings.properties["group.id"]
+        self.assignment.offsets.starts.before_commit()  # the producer is about to commit
         try:
             self.client.call(lib.krc_group_metadata, found := _native.GroupMetadata())
         except errors.StateError:
