@@ -245,12 +245,14 @@ START_TEST(after_a_truncation_the_last_commit_or_the_loaded_offset_is_still_our_
 }
 END_TEST
 
-START_TEST(beside_a_producer_only_the_step_before_the_first_batch_is_sent)
+START_TEST(beside_a_producer_only_a_start_or_step_before_the_first_batch_is_sent)
 {
     static char member_id[] = "m";
     handle.member_id = member_id;
     ck_assert(!replaces(-1));
-    a->chosen.is_step = true;
+    a->chosen = (struct krc_chosen_position){.occasion = KRC_AT_START};
+    ck_assert(replaces(-1));
+    a->chosen = (struct krc_chosen_position){.occasion = KRC_AT_LOSS, .is_step = true};
     ck_assert(replaces(-1));
     a->work.has_delivered = true;
     ck_assert(!replaces(-1));
@@ -337,6 +339,9 @@ START_TEST(only_accepted_offsets_count_as_committed)
 {
     RETURNS(refuse_first(KRC_E_REFUSED, true, true), KRC_E_REFUSED, "record 1");
     ck_assert(parts[0].is_deleted && !parts[1].is_deleted);
+    handle.subscriptions = (void *)parts; /* it is only compared with NULL */
+    RETURNS(refuse_first(KRC_E_REFUSED, true, true), 1, "record 1; note");
+    handle.subscriptions = NULL;
     join_group();
     RETURNS(refuse_first(KRC_E_REFUSED, true, true), 1, "record 1; note");
     RETURNS(refuse_first(KRC_E_REFUSED, true, false), KRC_E_REFUSED, "record 1");
@@ -357,7 +362,7 @@ int main(void)
     tcase_add_loop_test(tc, a_tentative_offset_does_not_overwrite_another_clients, 0, 2);
     tcase_add_test(tc, a_tentative_offset_is_dropped_in_any_doubt);
     tcase_add_test(tc, after_a_truncation_the_last_commit_or_the_loaded_offset_is_still_our_own);
-    tcase_add_test(tc, beside_a_producer_only_the_step_before_the_first_batch_is_sent);
+    tcase_add_test(tc, beside_a_producer_only_a_start_or_step_before_the_first_batch_is_sent);
     tcase_add_test(tc, a_renewal_sends_back_once_what_the_group_has);
     tcase_add_test(tc, a_renewal_never_drops_the_metadata);
     tcase_add_test(tc, a_revocation_during_the_check_fences_a_member);

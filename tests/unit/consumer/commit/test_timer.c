@@ -375,6 +375,19 @@ START_TEST(leaving_warns_only_a_reader_because_it_commits_for_a_polling_member)
 }
 END_TEST
 
+START_TEST(a_reader_needs_no_warning_if_a_timer_or_a_producer_commits)
+{
+    static char member_id[] = "m";
+    never_commit();
+    use_reader();
+    a->resumes = a->work.has_delivered = true;
+    config.auto_commit = _i == 0;
+    handle.commits.staging = _i == 1 ? (void *)&handle : NULL;
+    handle.member_id = _i == 2 ? member_id : NULL;
+    DOES(krc_note_no_commit(&handle, true), "");
+}
+END_TEST
+
 START_TEST(a_database_without_commits_gets_a_warning_even_with_a_producer)
 {
     static char member_id[] = "m";
@@ -513,6 +526,7 @@ START_TEST(a_commit_between_polls_is_no_poll)
 {
     config.group_id[0] = '\0';
     krc_commit_timer_start(&handle);
+    ck_assert(!handle.commits.timer.is_running);
     DOES(krc_commit_between_polls(&handle), "");
     use_store();
     krc_commit_timer_start(&handle);
@@ -596,6 +610,7 @@ int main(void)
     tcase_add_loop_test(tc, a_database_or_a_file_expects_commits_once_resumed_reading_has_delivered,
                         0, 2);
     tcase_add_test(tc, leaving_warns_only_a_reader_because_it_commits_for_a_polling_member);
+    tcase_add_loop_test(tc, a_reader_needs_no_warning_if_a_timer_or_a_producer_commits, 0, 3);
     tcase_add_test(tc, a_database_without_commits_gets_a_warning_even_with_a_producer);
     tcase_add_test(tc, a_reader_whose_file_prevents_commits_gets_one_error_instead);
     tcase_add_loop_test(tc, vain_commits_get_a_warning_after_a_while_if_a_batch_is_released, 0, 3);

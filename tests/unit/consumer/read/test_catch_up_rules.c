@@ -44,11 +44,12 @@ FAKE(void, krc_leave_out, krc *consumer, const char *text)
 }
 
 static struct krc_wait judged;
-static bool is_overdue;
+static bool is_overdue, is_too_early;
 
 FAKE(void, krc_wait_for_assigned, struct krc_wait *wait,
      const struct krc_assigned_partition *assigned, int64_t until)
 {
+    ck_assert_int_eq(until, KRC_PRESENT_END);
     wait->partitions++;
 }
 
@@ -65,7 +66,7 @@ FAKE(void, krc_report_giving_up, const struct krc_ending *end, const struct krc_
 
 FAKE(bool, krc_is_wait_due, const struct krc_ending *end)
 {
-    return true;
+    return !is_too_early;
 }
 
 FAKE(void, krc_assigned_keep_end, struct krc_assigned_partition *assigned, int64_t end)
@@ -164,6 +165,7 @@ static void set_up(void)
     build_consumer();
     config.api_timeout_ms = 100;
     allocations = 0;
+    is_overdue = is_too_early = false;
     gone_partition = -1;
     is_metadata_slow = shows_doubts = opens_when_going_back = false;
     is_judged = true;
@@ -626,6 +628,38 @@ START_TEST(a_refusal_is_old_news_only_where_it_was_tried_again)
 }
 END_TEST
 
+START_TEST(only_the_wait_for_a_newer_end_is_impatient)
+{
+    enum { AWAITED, NOT_OPEN, PAUSED, NOT_ASKED, KNOWN };
+    struct krc_partition_query query = {.state = KRC_QUERY_SENT};
+    handle.reader.catching_up.has_succeeded = true;
+    set_end(0, -1);
+    set_end(1, 9);
+    parts[0].state = _i == NOT_OPEN ? KRC_ASSIGNED_WAITING : KRC_ASSIGNED_OPEN;
+    parts[0].paused = _i == PAUSED;
+    parts[0].reading.end_query = _i == NOT_ASKED ? NULL : &query;
+    parts[0].reading.first_end = _i == KNOWN ? 0 : -1;
+    ck_assert(!has_caught_up_at(-1));
+    ck_assert(judged.is_impatient == (_i == AWAITED));
+    ck_assert_int_eq(judged.partitions, _i == PAUSED ? 1 : 2);
+}
+END_TEST
+
+START_TEST(a_cluster_is_judged_when_that_is_due)
+{
+    handle.assigned_count = 0;
+    client.cluster.metadata.generation = 1;
+    is_overdue = is_too_early = true;
+    ck_assert(!has_caught_up(NULL));
+    is_too_early = false;
+    handle.client = NULL;
+    ck_assert(!has_caught_up(NULL));
+    handle.client = &client;
+    RETURNS(has_caught_up(NULL), true, "note");
+    ck_assert(judged.awaits_partitions);
+}
+END_TEST
+
 START_TEST(the_judge_says_when_it_gives_up)
 {
     handle.reader.catching_up.has_succeeded = _i > 0;
@@ -685,6 +719,8 @@ int main(void)
     tcase_add_loop_test(tc, only_a_refused_partition_of_a_cluster_is_tried_again, 0, 5);
     tcase_add_loop_test(tc, a_refusal_is_old_news_only_where_it_was_tried_again, 0, 5);
     tcase_add_test(tc, a_failed_query_may_leave_records_out);
+    tcase_add_loop_test(tc, only_the_wait_for_a_newer_end_is_impatient, 0, 5);
+    tcase_add_test(tc, a_cluster_is_judged_when_that_is_due);
     tcase_add_loop_test(tc, the_judge_says_when_it_gives_up, 0, 3);
     tcase_add_loop_test(tc, a_position_that_is_being_checked_has_not_caught_up, 0, 3);
     tcase_add_test(tc, the_end_of_a_directory_is_not_doubted);
