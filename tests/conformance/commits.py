@@ -118,7 +118,6 @@ ROWS = [
         Follow("caught up a0 at 13"), Call("close")),
 
     Row("commits-onlooker", "A store keeps the start of `latest` for a program that never commits.",
-        Skip("static", "libkrc.a leaves the code for commits out of this program"),
         Create(), Write("a0:0-9"), Look(""), Write("a0:10-31"), Look("a0:10-31"), ways=ONLOOKERS),
 ]
 # fmt: on

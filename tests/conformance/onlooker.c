@@ -3,8 +3,8 @@
  *
  *     onlooker TOPIC NAME VALUE...
  *
- * The program must not acknowledge, commit or even call krc_subscribe.  Each of these calls makes the
- * linker take the code for commits from libkrc.a, which the program is to get without them.
+ * The program must not acknowledge, commit or even call krc_subscribe.  Each of these calls would make
+ * the linker take the code for commits from libkrc.a, which the program must get without them.
  */
 #include <krc.h>
 #include <stdio.h>
