@@ -76,13 +76,13 @@ int krc_follow_store(krc *handle, krc_error *error) KRC_MUST_USE;
 /* Returns whether a poll would end a commit, or call a callback, without any further I/O. */
 static inline bool krc_commit_has_result(const krc *handle)
 {
-    return krc_is_committing(handle) && krc_has_commit_result(handle);
+    return handle->commits.has_had_job && krc_has_commit_result(handle);
 }
 
 /* Ends the commits that have a result, calls their callbacks, and begins those that are due. */
 static inline void krc_commits_advance(krc *handle)
 {
-    if (krc_is_committing(handle) || handle->commits.mirror != NULL)
+    if (handle->commits.has_had_job)
         krc_advance_commit_jobs(handle);
     if (handle->commits.timer.is_running && !handle->close_asked)
         krc_commit_timer_tick(handle);

@@ -422,6 +422,7 @@ int krc_commit_job_new(krc *handle, enum krc_commit_scope scope, krc_committed_f
         return krc_fail_nomem(error, sizeof *job);
     }
     job->scope = scope;
+    handle->commits.has_had_job = true;
     if (!handle->commits.has_committed && !krc_is_upkeep(scope))
         handle->commits.has_committed = handle->commits.is_renewal_due = true;
     *out = job;

@@ -29,6 +29,7 @@ struct krc_commits {
     struct krc_commit_timer timer;
     struct krc_staging *staging; /* NULL unless krc_begin_staging was called */
     struct krc_mirror *mirror;   /* NULL until the first commit with commit.to.group */
+    bool has_had_job;            /* until then, polls need not look at the machine */
     bool has_committed;          /* there was a commit, apart from positions and renewals */
     bool noted_rewind;
     /* krc has chosen positions that it has not tried to store; and when to retry, or 0. */

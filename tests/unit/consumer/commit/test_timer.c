@@ -531,7 +531,7 @@ START_TEST(a_commit_between_polls_is_no_poll)
     use_store();
     krc_commit_timer_start(&handle);
     DOES(krc_commit_between_polls(&handle), "");
-    handle.commits.mirror = (void *)&handle;
+    handle.commits.has_had_job = true;
     DOES(krc_commit_between_polls(&handle), "advance");
     join_group();
     member.polled_ms = 7;
