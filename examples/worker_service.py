@@ -12,6 +12,7 @@ import signal
 import sys
 import threading
 from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
+from itertools import dropwhile
 
 import krc
 
@@ -44,8 +45,9 @@ def process_or_bury(record: krc.Record, dead_letters: str) -> str:
 
 
 def give_up(queued: list[Future[None]]) -> None:
-    """Cancels the jobs that have not begun, the newest first, and waits for the others."""
-    wait([job for job in reversed(queued) if not job.cancel()])
+    """Cancels the newest jobs until one has begun, and waits for the others.  Cancelling an older
+    one would leave a gap, and the next run would repeat the batches after it."""
+    wait([*dropwhile(Future.cancel, reversed(queued))])
 
 
 def on_event(event: krc.Event) -> None:
