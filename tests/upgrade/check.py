@@ -22,9 +22,19 @@ from scene import Scene
 from steps import Steps
 
 EXAMPLES = Path("tests/upgrade/examples.md")
-WITH_CLUSTERS = [f"docs/consume/{name}.md" for name in ("kcat", "daemon")]
-WITH_CLUSTERS += ["docs/migrate/cutover.md", "docs/consume/c.md", "docs/consume/service.md"]
-WITH_DATABASE = [f"docs/consume/{name}.md" for name in ("database", "recipes", "saver")]
+WITH_CLUSTERS = (
+    "docs/consume/kcat.md",
+    "docs/consume/service-c.md#run-a-consumer-inside-a-daemon",
+    "docs/migrate/cutover.md",
+    "docs/consume/c.md",
+    "docs/consume/service.md#process-records-in-worker-threads",
+)
+WITH_DATABASE = (
+    "docs/consume/service.md#save-each-record-once-in-your-database",
+    "docs/consume/recipes.md",
+    "docs/consume/service-c.md#save-each-record-once-in-a-group",
+)
+OFFLINE_SECTION = "docs/consume/service-c.md#keep-offsets-in-your-sqlite-database"
 BACKUP, LAKEHOUSE = "docs/archive/backup.md", "docs/archive/lakehouse.md"
 
 
@@ -42,7 +52,7 @@ class Release:
         self.variables |= {"AWS_EC2_METADATA_DISABLED": "true"}
 
     def text(self, page):
-        return (self.tree / page).read_text()
+        return docs.text_of(f"{self.tree}/{page}")
 
     def pages(self, language):
         pages = (str(path.relative_to(self.tree)) for path in self.tree.glob("docs/**/*.md"))
@@ -53,7 +63,7 @@ class Release:
         return self.variables | {"PATH": path} | variables
 
     def judge(self, page, command, report):
-        is_fine = report is None or self.steps.cover_command(page, command)
+        is_fine = report is None or self.steps.cover_command(page.partition("#")[0], command)
         common.check(f"{page}: $ {command}", None if is_fine else f"no upgrade step\n{report}")
 
     def run_page(self, page, programs="judges", text=None, **variables):
@@ -90,8 +100,9 @@ def names(release, _):
 
 
 def offline(release, folder):
-    for page in release.pages("console"):
-        if page not in (*WITH_CLUSTERS, *WITH_DATABASE, BACKUP, LAKEHOUSE):
+    elsewhere = {it.partition("#")[0] for it in (*WITH_CLUSTERS, *WITH_DATABASE, BACKUP, LAKEHOUSE)}
+    for page in OFFLINE_SECTION, *release.pages("console"):
+        if page not in elsewhere:
             release.run_page(page)
     for i, page in enumerate(release.pages("pycon")):
         (work := folder / str(i)).mkdir()
