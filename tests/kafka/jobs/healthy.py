@@ -28,6 +28,8 @@ TOPICS = {
 }
 ORDERS, PRICES, IMPORTS = list(TOPICS)[:3]
 PLAIN = "^app-nightly-(orders|prices|imports|quiet|backfills)$"
+# Without DescribeConfigs, a time range warns of a topic whose only records follow deleted ones.
+BUSY = PLAIN.replace("quiet|", "")
 
 # A consumer's ACLs suffice for {billing}, which is an application's properties file.
 JOBS = """\
@@ -38,9 +40,9 @@ replay -q {billing} -t {plain} --to {dir}/nightly-member -g app-nightly-member -
 read -q {billing} -t {plain} -e -g app-nightly-audit --commit --strict
 read -q {billing} -t {plain} -e --from-beginning --count
 read -q {billing} -t {plain} -e
-read -q {billing} -t {plain} -e -o @-1d
+read -q {billing} -t {busy} -e -o @-1d
 read -q {operator} -t {plain} -e -o @-7d --count
-replay -q {billing} -t {plain} --to {dir}/nightly-recent -o @-1d
+replay -q {billing} -t {busy} --to {dir}/nightly-recent -o @-1d
 replay -q {operator} -t {plain} --to {dir}/nightly-week -o @-7d
 verify -q -d {dir}/nightly --strict
 prune -q {dir}/nightly-lake -t app-nightly-orders --before @-90d --execute {billing}
@@ -121,7 +123,7 @@ def three_nights_are_silent(place):
     place.send(QUIET, "abc")  # the other partition stays empty
     standby = Broker(f"{place.folder}/standby")
     standby.node.format[standby.node.format.index("-t") + 1] = "c3RhbmRieS1vZi1qb2JzLg"
-    words = {"plain": PLAIN, "standby": standby.bootstrap}
+    words = {"plain": PLAIN, "busy": BUSY, "standby": standby.bootstrap}
     with (
         standby,
         importing_history(place, "imports", IMPORTS),

@@ -30,6 +30,7 @@ SETTINGS = "connections.max.idle.ms=600000\nlog.retention.check.interval.ms=1000
 # The examples log notes without their levels.  The other consumers show that these are no warnings.
 NOTES = "^daemon: reading |: (assigned|revoked) by the group|an open transaction has blocked"
 
+# With --strict, a time range in trimmed logs needs DescribeConfigs, which only the operator has.
 ALWAYS = """\
 topics {old}
 txns {operator}
@@ -43,11 +44,11 @@ offsets export {old} -g billing
 offsets reset {old} -g billing --to-datetime -1h --rewind-only
 read {old} -t {all} -e --strict
 read {old} -t {all} -e --tail 1 --strict
-read {old} -t {all} -o @-1h --count --strict
+read {operator} -t {all} -o @-1h --count --strict
 read {old} -t prices --latest-per-key -e --strict
 read {old} -t {all} -g audit --commit -e --strict
 read {old} -t {all} -g audit --store {dir}/audit.db -e --strict
-replay {old} -t {all} --to {dir}/recent -o @-1h --strict
+replay {operator} -t {all} --to {dir}/recent -o @-1h --strict
 replay {old} -t {all} --to {dir}/lake --format parquet --portable --partition-by hour --strict
 replay {old} -t {all} --to {dir}/archive --strict
 verify -d {dir}/archive --strict
@@ -63,7 +64,7 @@ restore -d {dir}/backup {new} --exclude wide --standby --store {dir}/standby.db 
 --saved-retention --execute --strict
 """
 WITHOUT_OPEN_TRANSACTIONS = """\
-replay {old} -t {all} --to {dir}/hour-{night} -o @-1h --until @now --strict
+replay {operator} -t {all} --to {dir}/hour-{night} -o @-1h --until @now --strict
 compare {operator} -t {all} --to-log-dir {dir}/archive --allow-cleanup
 compare {operator} {narrow} {new} --allow-cleanup
 offsets migrate {old} -g billing {new} --strict
