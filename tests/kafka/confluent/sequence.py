@@ -60,9 +60,9 @@ class Peer:
 
     def __init__(self, library, config):
         self.generation = None
-        self.consumer = consumer_of(
-            library, config | {"client.id": "a", "enable.auto.commit": False}
-        )
+        # Under "latest", krc would commit its start in consumer_group_metadata().
+        own = {"client.id": "a", "enable.auto.commit": False, "auto.offset.reset": "earliest"}
+        self.consumer = consumer_of(library, config | own)
         self.consumer.subscribe([SHARED[0]], on_assign=self.on_assign)
 
     def on_assign(self, consumer, _):

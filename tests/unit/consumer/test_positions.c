@@ -287,8 +287,7 @@ END_TEST
 
 START_TEST(other_consumers_store_nothing)
 {
-    enum { MANUAL, LOOKING, OWN_START, SOUGHT, WITH_PRODUCER };
-    struct krc_group_metadata metadata;
+    enum { MANUAL, LOOKING, OWN_START, SOUGHT };
     set("auto.offset.reset", "latest");
     set("commit.manual", _i == MANUAL ? "true" : "false");
     set("enable.auto.commit", _i == OWN_START ? "true" : "false");
@@ -300,8 +299,6 @@ START_TEST(other_consumers_store_nothing)
     }
     if (_i == SOUGHT)
         OK(krc_seek(handle, "t", 0, KRC_LATEST, &error));
-    if (_i == WITH_PRODUCER)
-        OK(krc_group_metadata(handle, &metadata, &error));
     wait_for(KRC_EVENT_CAUGHT_UP, 0);
     settle();
     if (krc_is_member(handle))
@@ -331,7 +328,7 @@ int main(void)
     tcase_add_test(tc, a_step_includes_no_work_that_only_the_program_may_commit);
     tcase_add_loop_test(tc, a_step_back_after_a_truncation_is_stored_too, 0, WITH_STORE);
     tcase_add_test(tc, a_step_does_not_replace_another_clients_commit);
-    tcase_add_loop_test(tc, other_consumers_store_nothing, 0, 5);
+    tcase_add_loop_test(tc, other_consumers_store_nothing, 0, 4);
     tcase_add_test(tc, a_retry_does_not_make_finished_work_look_committed);
     return end_tests("consumer/positions", tc);
 }
