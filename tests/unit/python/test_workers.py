@@ -110,8 +110,12 @@ def test_timeouts_end_neither_an_iteration_nor_a_handler(source):
 
 def test_no_property_is_ignored_silently(source, tmp_path, caplog):
     (tmp_path / "file").write_text("enable.auto.commit=true\n")
-    krc.Consumer(source | {"queued.min.messages": 5}, config_file=tmp_path / "file").close()
-    assert "enable.auto.commit, queued.min.messages" in caplog.text
+    more = {"queued.min.messages": 5, "offset.store.file": tmp_path / "offsets.db"}
+    with krc.Consumer(source | more, config_file=tmp_path / "file") as opened:
+        opened.subscribe("txns")
+        opened.poll(1)
+    assert "no effect in krc: queued.min.messages" in caplog.text
+    assert "a properties file cannot turn on enable.auto.commit" in caplog.text
 
 
 def test_a_slice_of_an_old_batch_acknowledges_nothing_past_a_retry(consumer):
