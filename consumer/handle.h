@@ -7,7 +7,7 @@
 #include <stdatomic.h>
 
 #include "consumer/cluster_check.h"
-#include "consumer/commit/modes.h"
+#include "consumer/commit/mode_table.h"
 #include "consumer/commit/state.h"
 #include "consumer/driver/client.h"
 #include "consumer/origin.h"

@@ -95,7 +95,7 @@ static void keep_start(struct krc_assigned_partition *assigned, int read)
     if (read == KRC_ITEM_WAIT && assigned->krc->client != NULL)
         assigned->chosen.start = KRC_START_DUE;
     else if (read == KRC_ITEM_RECORDS)
-        krc_store_positions(assigned->krc);
+        krc_commits_store_positions(assigned->krc);
     krc_commits_expect_positions(assigned->krc);
 }
 

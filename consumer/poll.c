@@ -284,7 +284,7 @@ KRC_COLD static int fail_for_ignored_loss(krc *handle, krc_error *error)
     if (assigned != NULL)
         assigned->has_untold_loss = false;
     int rc = krc_fail_lost(loss, error);
-    krc_store_positions(handle);
+    krc_commits_store_positions(handle);
     return rc;
 }
 

@@ -127,11 +127,8 @@ static bool has_committed_last(krc *handle)
     }
     if (krc_is_timed_commit_hastened(handle))
         return false;
-    /* If the group is dead, the next timed commit would begin before this one has been seen to fail. */
-    struct krc_commit_timer *timer = &handle->commits.timer;
-    if (handle->end.has_given_up && krc_is_committing(handle) && timer->commit_ms != INT64_MAX)
-        timer->commit_ms =
-            krc_loop_now_ms() + handle->config->api_timeout_ms + handle->config->commit_interval_ms;
+    if (handle->end.has_given_up) /* or a dead group would get one timed commit after the other */
+        krc_put_off_timed_commit(handle);
     return !krc_is_committing(handle);
 }
 

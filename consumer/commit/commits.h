@@ -4,6 +4,33 @@
 
 #include "consumer/handle.h"
 
+/* ---- Who commits, and when (mode_table.h) ---------------------------------------------------- */
+
+/* The mode follows from the properties, and from what the program has called so far. */
+enum krc_commit_mode krc_commit_mode_of(const krc *handle);
+
+enum krc_commit_action krc_commit_action_of(enum krc_commit_mode mode,
+                                            enum krc_commit_occasion occasion);
+
+/* Returns the action in the consumer's present mode. */
+static inline enum krc_commit_action krc_action_at(const krc *handle,
+                                                   enum krc_commit_occasion occasion)
+{
+    return krc_commit_action_of(krc_commit_mode_of(handle), occasion);
+}
+
+static inline bool krc_commits_at(const krc *handle, enum krc_commit_occasion occasion)
+{
+    return krc_action_at(handle, occasion) != KRC_COMMITS_NOTHING;
+}
+
+/* Returns whether krc stores a position that it has chosen, also after records were delivered. */
+static inline bool krc_stores_position_at(const krc *handle, enum krc_commit_occasion occasion)
+{
+    enum krc_commit_action action = krc_action_at(handle, occasion);
+    return action == KRC_COMMITS_PLACE || action == KRC_COMMITS_PASS;
+}
+
 /* ---- The state of commits -------------------------------------------------------------------- */
 
 /* Returns whether a commit or a copy to the group is queued, in progress, or not reported yet. */
@@ -102,7 +129,16 @@ static inline void krc_hasten_timed_commit(krc *handle)
     krc_commits_advance(handle);
 }
 
-/* Returns whether that commit has yet to begin. */
+/* Lets the commit in progress fail before the next timed one begins. */
+static inline void krc_put_off_timed_commit(krc *handle)
+{
+    const krc_config *config = handle->config;
+    if (krc_has_timed_commits(handle) && krc_is_committing(handle))
+        handle->commits.timer.commit_ms =
+            krc_loop_now_ms() + config->api_timeout_ms + config->commit_interval_ms;
+}
+
+/* Returns whether a hastened commit has yet to begin. */
 static inline bool krc_is_timed_commit_hastened(const krc *handle)
 {
     return handle->commits.timer.is_running && handle->commits.timer.commit_ms == 0;
@@ -115,11 +151,19 @@ static inline bool krc_is_timed_commit_hastened(const krc *handle)
  * cannot wait for its group.  A failure becomes a note.  It leaves out losses that are still untold, and
  * may call the callbacks of earlier commits.
  */
-void krc_store_positions(krc *handle);
+static inline void krc_commits_store_positions(krc *handle)
+{
+    if (handle->commits.timer.is_running)
+        handle->commits.timer.store_positions(handle);
+}
 
 /* Waits until no other thread uses the offset store.  It calls no callback, and a failure that none will
  * report becomes a note. */
-void krc_commits_join_writer(krc *handle);
+static inline void krc_commits_join_writer(krc *handle)
+{
+    if (handle->commits.machine.writer != NULL)
+        handle->commits.join_writer(handle);
+}
 
 /* Like krc_commits_join_writer, but it also writes the commit that is queued for the store. */
 void krc_commits_flush_store(krc *handle);

@@ -1,7 +1,7 @@
 /*
  * What the files of commits share.  A file calls only files that are listed above it:
  *
- *     modes.c             who commits, and when: the table of modes.h (no I/O)
+ *     mode.c              who commits, and when: looks up mode_table.h (no I/O)
  *     machine.c           the states of a commit, and when another one may begin (no I/O)
  *     holds.c, choose.c   what holds commits back; which offsets a commit covers (no I/O)
  *     seeks.c             looks up where seeks have led
@@ -156,6 +156,9 @@ void krc_commit_job_drop(krc *handle, struct krc_commit_job *job);
 /* Each begins its commit, which is due, if no other one is in the way. */
 void krc_positions_tick(krc *handle);
 void krc_renewal_tick(krc *handle, int64_t now_ms);
+
+/* Implements krc_commits_store_positions. */
+void krc_store_positions(krc *handle);
 
 /* Chooses the position of each partition whose work is all committed, if it has moved on since. */
 void krc_keep_passed_offsets(krc *handle);

@@ -106,7 +106,8 @@ static int await_job(krc *handle, struct krc_commit_job *job, krc_error *error)
     return end_job(handle, job, rc, error);
 }
 
-void krc_commits_join_writer(krc *handle)
+/* Waits for the writer's job, if there is one. */
+static void join_writer(krc *handle)
 {
     struct krc_commit_job *job = krc_machine_of(handle)->writer;
     krc_error error;
@@ -203,7 +204,7 @@ static int check_destination(const krc *handle, krc_error *error)
 
 int krc_commit_job_run(krc *handle, struct krc_commit_job *job, krc_error *error)
 {
-    krc_commits_join_writer(handle);
+    join_writer(handle);
     int rc = check_destination(handle, &job->result);
     if (rc >= 0)
         rc = start_job(handle, job, KRC_IN_THIS_CALL);
@@ -257,7 +258,7 @@ enum waiting { QUIETLY, WITH_CALLBACKS };
 
 static int await_running(krc *handle, enum waiting waiting, krc_error *error)
 {
-    krc_commits_join_writer(handle);
+    join_writer(handle);
     int rc = handle->store == NULL ? join_sender(handle, error) : KRC_OK;
     if (waiting == WITH_CALLBACKS)
         report_results(handle);
@@ -358,7 +359,7 @@ void krc_advance_commit_jobs(krc *handle)
 {
     const struct krc_commit_machine *m = krc_machine_of(handle);
     if (m->writer != NULL && krc_write_is_over(m->writer))
-        krc_commits_join_writer(handle);
+        join_writer(handle);
     if (m->sender != NULL)
         poll_sender(handle, m->sender);
     if (handle->commits.mirror != NULL)
@@ -423,6 +424,7 @@ int krc_commit_job_new(krc *handle, enum krc_commit_scope scope, krc_committed_f
     }
     job->scope = scope;
     handle->commits.has_had_job = true;
+    handle->commits.join_writer = join_writer;
     if (!handle->commits.has_committed && !krc_is_upkeep(scope))
         handle->commits.has_committed = handle->commits.is_renewal_due = true;
     *out = job;

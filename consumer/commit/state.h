@@ -9,6 +9,7 @@ struct krc_commit_timer {
     /* krc_begin_staging replaces these.  One begins a timed commit, and one ends krc_commits_close. */
     int (*commit)(krc *handle, krc_error *error);
     void (*close)(krc *handle);
+    void (*store_positions)(krc *handle); /* a pointer for the same reason as `join_writer` */
     /* When the next commit is due, and when to check next whether commits are held back. */
     int64_t commit_ms, watch_ms;
     int64_t passed_ms; /* when to store the offsets without records that follow a commit */
@@ -25,6 +26,8 @@ struct krc_commit_timer {
 };
 
 struct krc_commits {
+    /* A partition's code calls it, and commits call that code.  The pointer avoids a circle. */
+    void (*join_writer)(krc *handle);
     struct krc_commit_machine machine;
     struct krc_commit_timer timer;
     struct krc_staging *staging; /* NULL unless krc_begin_staging was called */

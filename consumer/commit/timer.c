@@ -350,6 +350,7 @@ void krc_commit_timer_start(krc *handle)
     handle->commits.timer = (struct krc_commit_timer){.is_running = true,
                                                       .commit = commit_finished,
                                                       .close = close_timer,
+                                                      .store_positions = krc_store_positions,
                                                       .commit_ms = first_commit_ms(handle)};
     krc_wake_embedded(handle);
 }

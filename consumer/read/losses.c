@@ -133,7 +133,7 @@ int krc_take_loss(krc *handle, krc_error *error)
         commit_past(assigned);
     } else if (assigned->chosen.mark.offset <= end) { /* else it also passes a later loss */
         assigned->chosen.is_returned = true;
-        krc_store_positions(handle);
+        krc_commits_store_positions(handle);
     }
     return KRC_E_LOST;
 }

@@ -1,7 +1,7 @@
 /* Prints the tables of docs/reference/commits.md, from the table of commits. */
 #include <stdio.h>
 
-#include "consumer/commit/modes.h"
+#include "consumer/commit/commits.h"
 
 struct term {
     const char *title, *meaning;

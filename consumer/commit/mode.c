@@ -1,4 +1,4 @@
-/* Finds a consumer's mode, and looks up the table of modes.h. */
+/* Finds a consumer's mode, and looks up the table of mode_table.h. */
 #include "consumer/private.h"
 
 enum krc_commit_mode krc_commit_mode_of(const krc *handle)

@@ -3,10 +3,8 @@
  * occasion to what krc commits without being asked.  The tables of docs/reference/commits.md
  * are generated from it.
  */
-#ifndef KRC_CONSUMER_COMMIT_MODES_H
-#define KRC_CONSUMER_COMMIT_MODES_H
-
-#include <krc.h>
+#ifndef KRC_CONSUMER_COMMIT_MODE_TABLE_H
+#define KRC_CONSUMER_COMMIT_MODE_TABLE_H
 
 /* X(name, title, meaning).  The last mode that fits applies. */
 #define KRC_COMMIT_MODES(X)                                                                     \
@@ -81,30 +79,5 @@
 enum krc_commit_mode { KRC_COMMIT_MODES(KRC_AS_MODE) KRC_MODE_COUNT };
 enum krc_commit_occasion { KRC_COMMIT_OCCASIONS(KRC_AS_OCCASION) KRC_OCCASION_COUNT };
 enum krc_commit_action { KRC_COMMIT_ACTIONS(KRC_AS_ACTION) };
-
-/* The mode follows from the properties, and from what the program has called so far. */
-enum krc_commit_mode krc_commit_mode_of(const krc *handle);
-
-enum krc_commit_action krc_commit_action_of(enum krc_commit_mode mode,
-                                            enum krc_commit_occasion occasion);
-
-/* Returns the action in the consumer's present mode. */
-static inline enum krc_commit_action krc_action_at(const krc *handle,
-                                                   enum krc_commit_occasion occasion)
-{
-    return krc_commit_action_of(krc_commit_mode_of(handle), occasion);
-}
-
-static inline bool krc_commits_at(const krc *handle, enum krc_commit_occasion occasion)
-{
-    return krc_action_at(handle, occasion) != KRC_COMMITS_NOTHING;
-}
-
-/* Returns whether krc stores a position that it has chosen, also after records were delivered. */
-static inline bool krc_stores_position_at(const krc *handle, enum krc_commit_occasion occasion)
-{
-    enum krc_commit_action action = krc_action_at(handle, occasion);
-    return action == KRC_COMMITS_PLACE || action == KRC_COMMITS_PASS;
-}
 
 #endif
