@@ -13,7 +13,7 @@ static struct ending {
     struct krc_uuid topic_id;
     int partitions;
     bool misses_topic;
-    bool has_given_up; /* the brokers have not responded, or have not shown the topic */
+    bool has_given_up; /* the brokers have sent nothing new, or have not shown the topic */
     struct asked {
         int64_t stable, high;
         int64_t earlier_end; /* the next fetch shows this end, as if its records had just arrived */
@@ -84,7 +84,7 @@ static bool is_provably_stuck(int p, const struct asked *a)
 void ending_take_cause(const struct krc_event *cause)
 {
     struct ending *e = &endings[self];
-    int p = cause->partition;
+    int p = strstr(cause->message, "has sent nothing new") == NULL ? cause->partition : -1;
     if (strcmp(cause->topic, "misspelt") == 0) {
         e->misses_topic = true;
         return;
