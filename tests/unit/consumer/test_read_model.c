@@ -181,7 +181,8 @@ static void check_commits(bool has_committed)
     for (int i = 0; i < PARTITIONS; i++) {
         struct partition *part = &model.partitions[i];
         int64_t offset = stored_offset(i);
-        bool is_step = is_member() && offset > part->committed && offset <= part->logged_to;
+        bool stores_steps = is_member() || model.destination == STORE;
+        bool is_step = stores_steps && offset > part->committed && offset <= part->logged_to;
         REQUIRE(!model.is_manual || has_committed || offset == part->committed || is_step);
         part->committed = offset;
         while (offset-- > 0)
