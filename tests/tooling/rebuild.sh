@@ -25,7 +25,7 @@ linked='krc libkrc-core.a libkrc.a libkrc.so'
 everything="extra.o $linked main.o version.o version.o" # the core has a version.o of its own
 
 builds "$everything"
-same 'its progress' 'compiling base/ (2 of 20)' "$(grep -o 'compiling base.*' "$dir/out")"
+same 'its progress' 'compiling base/ (2 of 21)' "$(grep -o 'compiling base.*' "$dir/out")"
 builds '' WERROR=1 V=1
 set --
 for option in LINK_OPENSSL=1 CPPFLAGS=-DNDEBUG "CC=cc -pipe" "CFLAGS=-DTEXT='\"a, #b\"'"; do

@@ -18,7 +18,8 @@ LINES = {"base": 98, "base/metrics": 95, "kafka/protocol": 98, "tools/internal_t
          "consumer/config": 95, "tools/output": 95, "tools/output/decode": 95, "tools/replay": 95,
          "tools/admin": 95, "tools/backup/verify": 98, "tools/backup": 95, "tools/migrate": 95,
          "tools/archive": 95, "tools/window": 95, "tools/util": 95, "tools/protocol": 98,
-         "tools/batches": 95, "tools/store_tables": 95, "tools/scan": 95, "cmd": 0}
+         "tools/batches": 95, "tools/store_tables": 95, "tools/scan": 95, "tools/scope": 95,
+         "cmd": 0}
 BRANCHES = {"kafka/records": 90, "txnfilter": 90, "offsets": 90}
 
 Line = namedtuple("Line", "file number function")
