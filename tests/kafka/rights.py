@@ -219,6 +219,7 @@ class Rights:
     def check_further(self):
         parts = {"DescribeConfigs on the topic": self.check_configs,
                  "Read on the topic": self.check_bounds,
+                 "Describe on a transactional id": self.check_timeout,
                  "Describe on all transactional ids": self.check_ids}
         check("the further rights of the page",
               differ(list(parts), [row[0] for row in tables()[1]]))
@@ -261,6 +262,17 @@ class Rights:
         line = "offsets import USER --dry-run " + self.write("groups.csv", f"{name},t,0,20\n")
         self.run(name, line).expect(0).expect_word("grant Describe")
         self.run(name, line + " -g GROUP").expect(1)
+
+    def check_timeout(self, _):
+        """A transaction that is older than transaction.stuck.ms, but within its own timeout."""
+        self.helper("create", "slow", 1)
+        self.helper("open-old", "patient", "slow", 0)
+        self.helper("send", "slow", 0, 0, 1, 8)
+        line = "read USER -t slow -e -X transaction.stuck.ms=1000 -X window.wait.ms=1000"
+        self.run(self.user(needs()["read"]), line).expect(3)
+        seeing = self.user(needs()["read"], "ALLOW,Describe,TRANSACTIONAL_ID,patient")
+        self.run(seeing, line).expect(0)
+        self.helper("commit-end", "patient")
 
     def check_ids(self, _):
         """A transaction that has just begun, with a record of an hour ago; and one that hangs."""
