@@ -616,7 +616,8 @@ enum krc_level {
     X(KRC_KIND_NOT_AS_ASKED, KRC_LEVEL_WARNING, "the result differs from what was asked for")    \
     X(KRC_KIND_END_INCOMPLETE, KRC_LEVEL_ERROR, "a run has ended, but has left records out")     \
     X(KRC_KIND_FIELDS_DROPPED, KRC_LEVEL_ERROR, "values have fields that their schema lacks")    \
-    X(KRC_KIND_START_UNPROVEN, KRC_LEVEL_WARNING, "a time range's start was probably deleted")
+    X(KRC_KIND_START_UNPROVEN, KRC_LEVEL_WARNING, "a time range's start was probably deleted")   \
+    X(KRC_KIND_START_UNCHECKED, KRC_LEVEL_INFO, "a time range's start could not be checked")
 
 enum krc_kind {
 #define KRC_KIND_ENUM(name, level, text) name,

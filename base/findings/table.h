@@ -10,7 +10,7 @@
 /* clang-format off */
 #define KRC_FINDING_TABLE(X, KIND, EVENT) \
     X(NOTE, "note", NOTE, \
-      KIND(OTHER) KIND(PROPERTY_IGNORED) KIND(NO_TOPIC_ID) KIND(BEYOND_END) \
+      KIND(OTHER) KIND(PROPERTY_IGNORED) KIND(NO_TOPIC_ID) KIND(BEYOND_END) KIND(START_UNCHECKED) \
       KIND(OPEN_TRANSACTION) EVENT(NOTE) EVENT(CAUGHT_UP) EVENT(ASSIGNED) EVENT(REVOKED) EVENT(FENCED), \
       "krc says what it does, or why. The result is still what was asked for.", \
       "No action is needed. -q hides notes.") \

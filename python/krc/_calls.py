@@ -151,9 +151,9 @@ def event_of(struct: _native.Event) -> Event:
 
 def logged_event(struct: _native.Event) -> Event:
     event = event_of(struct)
-    # Like the command with -q, a sound job stays silent about these.
-    is_remark = event.kind in (Kind.OTHER, Kind.OPEN_TRANSACTION) and event.type is EventType.NOTE
-    level = event.level if is_remark else logging.WARNING
+    # Other notes of the level INFO, such as those on values that cannot be decoded, must be seen.
+    is_routine = event.kind in (Kind.OPEN_TRANSACTION, Kind.START_UNCHECKED)
+    level = event.level if is_routine else logging.WARNING
     if event.type is not EventType.CAUGHT_UP:  # it follows almost every batch of a live topic
         log.log(logging.DEBUG if event.type in ROUTINE else level, "%s", event)
     return event

@@ -118,6 +118,7 @@ class Kind(enum.Enum):
     END_INCOMPLETE = 41
     FIELDS_DROPPED = 42
     START_UNPROVEN = 43
+    START_UNCHECKED = 44
 
 
 @dataclass(frozen=True)

@@ -133,7 +133,9 @@ def test_each_output_learns_its_number_of_partitions(history, replay, brokers, t
     "trimmed, whole, empty, warns",
     [(1, 2, 0, False), (2, 1, 0, True), (2, 2, 0, False), (1, 0, 3, True), (2, 1, 2, True)],
 )
-def test_most_partitions_make_the_doubt_a_warning(trimmed, whole, empty, warns, more, replay, brokers):
+def test_most_partitions_make_the_doubt_a_warning(
+    trimmed, whole, empty, warns, more, replay, brokers
+):
     brokers.tell("create t", trimmed + whole + empty)
     brokers.tell("deny DescribeConfigs t")
     for partition in range(trimmed + whole):

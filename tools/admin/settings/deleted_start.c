@@ -286,7 +286,7 @@ enum krc_kind krc_kind_of_doubt(const krc_config *config, enum krc_start_doubt d
 {
     if (doubt == KRC_DOUBT_FOUNDED || config->is_strict)
         return KRC_KIND_WINDOW_UNPROVEN;
-    return doubt == KRC_DOUBT_STRONG ? KRC_KIND_START_UNPROVEN : KRC_KIND_REMARK;
+    return doubt == KRC_DOUBT_STRONG ? KRC_KIND_START_UNPROVEN : KRC_KIND_START_UNCHECKED;
 }
 
 struct krc_event krc_deleted_start_note(enum krc_kind kind, const char *topic, int32_t partition,
