@@ -1,6 +1,5 @@
 """A program that commits skips nothing across a restart, although its policy has a moving start."""
 
-import signal
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
@@ -187,11 +186,8 @@ def test_a_failure_gets_one_warning_and_is_retried(
     monkeypatch.setattr(_starts, "RETRY_PAUSE", 0)
     monkeypatch.setattr(_starts, "PATIENCE", 0.5)
     with started(config, IDLE, assigns=True) as consumer:
-        cluster.process.send_signal(signal.SIGSTOP)
-        try:
+        with cluster.suspended():
             consumer.commit()
             consumer.commit()
-        finally:
-            cluster.process.send_signal(signal.SIGCONT)
         until(lambda: committed(config, IDLE) == 2)
     assert caplog.text.count("a restart may skip records") == 1

@@ -1,6 +1,9 @@
 """Scripted brokers in a process of their own: tests/backup/cluster.c or tests/fault/cluster.c."""
 
+import os
+import signal
 import subprocess
+from contextlib import contextmanager
 
 
 class Scripted:
@@ -23,3 +26,13 @@ class Scripted:
         line = self.process.stdout.readline()
         assert line, f"the brokers have died at {words}"
         return line.rstrip("\n")
+
+    @contextmanager
+    def suspended(self):
+        """On a busy machine, the brokers' thread answers for milliseconds after the signal."""
+        self.process.send_signal(signal.SIGSTOP)
+        try:
+            os.waitpid(self.process.pid, os.WUNTRACED)
+            yield
+        finally:
+            self.process.send_signal(signal.SIGCONT)
