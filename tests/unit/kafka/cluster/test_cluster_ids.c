@@ -51,7 +51,7 @@ START_TEST(a_stranger_gets_no_other_request)
 {
     world.edit = estrange_n2;
     if (_i == 1) /* naming it as a bootstrap server does not make it a member of the cluster */
-        ck_assert_int_eq(krc_cluster_add_server(&sim.cluster, "n2", 9092, NULL), KRC_OK);
+        sim_start("n1 n2");
     world.nodes[2].is_mute = true; /* so that n1 names the cluster */
     read_from("t", 0, KRC_EARLIEST);
     sim_run(2500);
