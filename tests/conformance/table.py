@@ -123,7 +123,9 @@ ROWS = [
     Row("group-offset", "Without a position in its output, a member starts at the group's offset.",
         NO_BACKUP_START, Create(), Write("a0:0-99"), SetGroup("a0:60"),
         Run(OK, "a0:60-99")
-        .but("replay alone, table", "only a member uses the group's offsets", records="a0:0-99"),
+        .but("replay alone, table", "only a member uses the group's offsets", records="a0:0-99")
+        .but("replay python alone", "Python has no -q, so it logs that it ignores the group",
+             says="keeps its own offsets"),
         Write("a0:100-104"),
         Run(OK, "a0:60-104")
         .but("replay alone", "it has started at the beginning", records="a0:0-104")),
