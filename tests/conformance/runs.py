@@ -62,6 +62,9 @@ MESSAGES_MAX = 1 << 20  # bytes; a run that prints more is in a loop
 
 # On a busy machine, krc rightly warns that the broker is slow.  That does not break its silence.
 SLOWNESS = re.compile(r".*(no response|rebalancing: waiting).*\n")
+# A run that fails may leave a commit unanswered.  Python has no -q, so its next run then logs what
+# has become of that commit.
+SETTLED = re.compile(r".*the group (has|does not have) the commit of offsets.*\n")
 
 # More runs at a time would starve the broker.
 busy = threading.Semaphore(2 * len(os.sched_getaffinity(0)))
@@ -129,11 +132,14 @@ class Run(Step):
 
     def judge(self, scene, cell, process):
         status, messages = process.popen.returncode, scene.shorten(process.messages())
+        unexpected = SLOWNESS.sub("", messages)
+        if cell.way.matches("python") and cell.runs > 1:
+            unexpected = SETTLED.sub("", unexpected)
         if status not in self.status.exits or not re.search(self.status.error, messages):
             yield f"exit status {status}, expected {self.status.name}"
         elif self.says and not re.search(self.says, messages):
             yield f'no message matches "{self.says}"'
-        elif self.status is OK and self.says is None and SLOWNESS.sub("", messages):
+        elif self.status is OK and self.says is None and unexpected:
             yield "it is not silent"
         found = cell.output.labels()
         if self.records is not ANY and found != parse(self.records):
