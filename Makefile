@@ -25,7 +25,7 @@ CC      ?= cc
 BUILD   := build/$(VARIANT)
 include scripts/options.mk
 include scripts/target.mk
-# Programs embed the library with their own compilers, so its sources are valid with C_STD=c11, too.
+# The standard of the core, which programs embed, so it is also valid with C_STD=c11.  All else is C23.
 C_STD   ?= c23
 PKG     := $(if $(PKG_CONFIG_PATH),PKG_CONFIG_PATH=$(call quote,$(PKG_CONFIG_PATH)) )pkg-config
 
@@ -68,7 +68,7 @@ CHECKED        := $(if $(filter release static,$(VARIANT)),,-DKRC_CHECKED)
 ifeq ($(CFLAGS_$(VARIANT)),)
 $(error VARIANT is one of release, asan, ubsan, tsan, cov: not "$(VARIANT)")
 endif
-ALL_CFLAGS  := -std=$(C_STD) -D_GNU_SOURCE -Iinclude -I. -Itools -fPIC -fvisibility=hidden -pthread -MMD -MP \
+ALL_CFLAGS  := -std=c23 -D_GNU_SOURCE -Iinclude -I. -Itools -fPIC -fvisibility=hidden -pthread -MMD -MP \
                -pipe $(WARN) $(CFLAGS_$(VARIANT)) $(CHECKED) $(DEPS_CFLAGS) $(CPPFLAGS) $(CFLAGS)
 # The same bytes in whatever folder krc is built.
 ANY_FOLDER  := -fdebug-prefix-map="$$PWD"=.
@@ -191,11 +191,11 @@ check-format: ## fail if a C file is not formatted
 .PHONY: lint
 lint: compile_commands.json $(BUILD)/crc32c_table.h $(TEST_TOOLS)/installed ## clang-tidy, ruff, mypy and shellcheck
 	@mkdir -p $(BUILD)/lint && packaging/amalgamate $(BUILD)/lint/krc.c $(BUILD) $(LIB_SRC)
-	@COMPILER_FLAGS="-std=$(C_STD) $(DEPS_CFLAGS) $(CHECKED)" scripts/lint $(BUILD)/lint/krc.c >/dev/null || \
+	@COMPILER_FLAGS="-std=c23 $(DEPS_CFLAGS) $(CHECKED)" scripts/lint $(BUILD)/lint/krc.c >/dev/null || \
 	    scripts/lint $(LIB_SRC)
 	@scripts/lint $(CMD_SRC)
 	@COMPILER_FLAGS="$(PROTOBUF_FLAGS) $(PROTOBUF_REST)" ALSO='[.]cc$$' scripts/lint $(PROTOBUF_MAIN)
-	@scripts/lint-new -std=$(C_STD) -D_GNU_SOURCE -Iinclude -I. -Itools $(DEPS_CFLAGS) $(CHECK_CFLAGS) $(LIBPQ_CFLAGS) -isystem $(PYTHON_INCLUDE)
+	@scripts/lint-new -std=c23 -D_GNU_SOURCE -Iinclude -I. -Itools $(DEPS_CFLAGS) $(CHECK_CFLAGS) $(LIBPQ_CFLAGS) -isystem $(PYTHON_INCLUDE)
 
 # For editors and clang-tidy.
 compile_commands.json: Makefile $(OPTIONS)/COMPILING $(LIB_SRC) $(CMD_SRC)

@@ -20,7 +20,7 @@ $B/measure $B/delay $B/wire: %: %.o
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@
 
 # The other clients.  Each may be missing if its library, its language or the network is.
-RDKAFKA = $(CC) -std=$(C_STD) -D_GNU_SOURCE -I. -O2 $(WARN) bench/peers/rdkafka.c -pthread
+RDKAFKA = $(CC) -std=c23 -D_GNU_SOURCE -I. -O2 $(WARN) bench/peers/rdkafka.c -pthread
 RDKAFKA_NEEDS := bench/peers/rdkafka.c bench/arrival.h bench/checksum.h
 $(PEERS)/wheel/$(subst =,-,$(WHEEL)):
 	@rm -rf $(PEERS)/wheel
@@ -31,10 +31,10 @@ $(PEERS)/rdkafka-wheel: $(RDKAFKA_NEEDS) $(PEERS)/wheel/$(subst =,-,$(WHEEL))
 	$(Q)$(RDKAFKA) -o $@ $(PEERS)/wheel/*.libs/librdkafka-*.so.1 \
 	    -Wl,-rpath,'$$ORIGIN/wheel/confluent_kafka.libs'
 $(PEERS)/usual-loop: bench/peers/usual_loop.c $(PEERS)/rdkafka-wheel
-	$(Q)$(CC) -std=$(C_STD) -D_GNU_SOURCE -I. -O2 $(WARN) $< -pthread -lsqlite3 -o $@ \
+	$(Q)$(CC) -std=c23 -D_GNU_SOURCE -I. -O2 $(WARN) $< -pthread -lsqlite3 -o $@ \
 	    $(PEERS)/wheel/*.libs/librdkafka-*.so.1 -Wl,-rpath,'$$ORIGIN/wheel/confluent_kafka.libs'
 $(PEERS)/rdkafka-sqlite: bench/peers/rdkafka_sqlite.c $(PEERS)/wheel/$(subst =,-,$(WHEEL))
-	$(Q)$(CC) -std=$(C_STD) -D_GNU_SOURCE -O2 $(WARN) $< -lsqlite3 -o $@ \
+	$(Q)$(CC) -std=c23 -D_GNU_SOURCE -O2 $(WARN) $< -lsqlite3 -o $@ \
 	    $(PEERS)/wheel/*.libs/librdkafka-*.so.1 -Wl,-rpath,'$$ORIGIN/wheel/confluent_kafka.libs'
 $(PEERS)/franz: $(wildcard bench/peers/franz/*)
 	@cd bench/peers/franz && go build -o $(abspath $@)

@@ -8,7 +8,7 @@ EXTENSION := $(BUILD)/extension/_lists.abi3.so
 $(EXTENSION): CHECKS = $(if $(filter asan,$(VARIANT)),$(CFLAGS_asan),$(HARDEN))
 $(EXTENSION): $(wildcard python/*.[ch]) $(BUILD)/$(SHARED)
 	@mkdir -p $(@D)
-	$(Q)$(CC) -std=$(C_STD) -O2 -fPIC $(LINK_EXTENSION) $(CHECKS) $(CPPFLAGS) $(WARN) -Wno-missing-prototypes \
+	$(Q)$(CC) -std=c23 -O2 -fPIC $(LINK_EXTENSION) $(CHECKS) $(CPPFLAGS) $(WARN) -Wno-missing-prototypes \
 	    -fvisibility=hidden -Iinclude -I. -Itools -isystem "$(PYTHON_INCLUDE)" $(filter %.c,$^) -o $@
 
 # The package loads the library by its path, so that has the same name on all systems.

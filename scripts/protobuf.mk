@@ -12,7 +12,7 @@ ifeq ($(HAVE_PROTOBUF),)
 LOST += "note: built without libprotobuf 3.21 (libprotobuf-dev, libprotoc-dev, g++): Protobuf is not decoded"
 endif
 
-PROTOBUF_FLAGS = -std=$(if $(filter c23,$(C_STD)),c++23,c++20) -Iinclude -I. -Itools $(patsubst -I%,-isystem %,$(shell $(PKG) --cflags protobuf))
+PROTOBUF_FLAGS = -std=c++23 -Iinclude -I. -Itools $(patsubst -I%,-isystem %,$(shell $(PKG) --cflags protobuf))
 
 # All files are compiled as one, because the library's headers take most of the time.
 PROTOBUF_MAIN := tools/output/decode/protobuf/module.cc

@@ -115,7 +115,7 @@ ASSIGN      := $(BUILD)/bench/assign
 COMPARISONS := $(BUILD)/tests/cli/comparisons.so
 $(COMPARISONS): tests/cli/comparisons.c
 	@mkdir -p $(@D)
-	$(Q)$(CC) -std=$(C_STD) -fPIC -O2 $(WARN) -shared $< -o $@
+	$(Q)$(CC) -std=c23 -fPIC -O2 $(WARN) -shared $< -o $@
 
 COMMAND_BIN := $(BUILD)/krc $(HOSTILE) $(ASSIGN) $(COMPARISONS) $(BUILD)/tests/fault/cluster
 COMMAND_ENV := KRC=$(BUILD)/krc HOSTILE=$(HOSTILE) ASSIGN=$(ASSIGN) COMPARISONS=$(COMPARISONS) \
@@ -461,14 +461,14 @@ IN_MEMORY := $(if $(wildcard /dev/shm/.),TMPDIR=/dev/shm)
 
 $(BUILD)/tests/fault/shim.so: $(wildcard tests/fault/shim/*)
 	@mkdir -p $(@D)
-	$(Q)$(CC) -std=$(C_STD) -D_GNU_SOURCE -fPIC -O2 $(WARN) -U_FORTIFY_SOURCE -ftls-model=initial-exec \
+	$(Q)$(CC) -std=c23 -D_GNU_SOURCE -fPIC -O2 $(WARN) -U_FORTIFY_SOURCE -ftls-model=initial-exec \
 	    -shared $(filter %.c,$^) -o $@ -pthread $(shell $(PKG) --cflags --libs sqlite3)
 $(BUILD)/tests/fault/cluster: $(BUILD)/tests/fault/cluster.o $(SUPPORT_OBJ) $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) -Wl,--wrap=_mark_point,--wrap=_ck_assert_failed $^ -o $@ \
 	    $(CHECK_LIBS) $(LIBS)
 $(BUILD)/tests/fault/powercut: tests/fault/powercut.c
 	@mkdir -p $(@D)
-	$(Q)$(CC) -std=$(C_STD) -D_GNU_SOURCE -O2 $(WARN) $< -o $@
+	$(Q)$(CC) -std=c23 -D_GNU_SOURCE -O2 $(WARN) $< -o $@
 
 .PHONY: faults
 faults: $(FAULT_DEPS) ## a sample of failing calls, signals and power cuts

@@ -5,7 +5,7 @@ CONFORMANCE_DRIVER := $(BUILD)/tests/conformance/driver
 # It has no rpath, because the suite names the library, which may be that of another build.
 $(CONFORMANCE_DRIVER): tests/conformance/driver.c include/krc.h include/krc-admin.h | $(BUILD)/$(SHARED)
 	@mkdir -p $(@D)
-	$(Q)$(CC) -std=$(C_STD) -Iinclude $(WARN) $(ALL_LDFLAGS) $< -o $@ -L$(BUILD) -lkrc
+	$(Q)$(CC) -std=c23 -Iinclude $(WARN) $(ALL_LDFLAGS) $< -o $@ -L$(BUILD) -lkrc
 
 # The programs of the rows about commits, each with libkrc.so, with libkrc.a and with the single C
 # file.  Those for another build are always linked again, because AGAINST may have changed.
@@ -15,7 +15,7 @@ CONFORMANCE_SINGLE   := $(if $(AGAINST),$(wildcard $(AGAINST)/packaging/krc.c),$
 CONFORMANCE_LINKINGS := $(or $(LINKINGS),shared static $(if $(CONFORMANCE_SINGLE),single))
 CONFORMANCE_PROGRAMS := $(foreach linking,$(CONFORMANCE_LINKINGS), \
                             $(CONFORMANCE_LINKED)/puppet-$(linking) $(CONFORMANCE_LINKED)/onlooker-$(linking))
-CONFORMANCE_LINK      = mkdir -p $(@D) && $(CC) -std=$(C_STD) -Iinclude $(DEPS_CFLAGS) $(WARN) $(ALL_LDFLAGS) \
+CONFORMANCE_LINK      = mkdir -p $(@D) && $(CC) -std=c23 -Iinclude $(DEPS_CFLAGS) $(WARN) $(ALL_LDFLAGS) \
                         $(filter %.c %.o %.a,$^) -o $@
 
 $(CONFORMANCE_PROGRAMS): include/krc.h $(if $(AGAINST),FORCE)

@@ -16,5 +16,5 @@ $(OLD_SQLITE)/alone/libsqlite3.so.0:
 check-old-sqlite: $(OLD_SQLITE)/alone/libsqlite3.so.0 $(OLD_SQLITE_TESTS) $(BUILD)/krc $(EXAMPLES) ## the store's tests with SQLite 3.34
 	@scripts/tally -j check-old-sqlite $(OLD_SQLITE_TESTS:%="$(WITH_OLD_SQLITE) %") \
 	    "OLD_LIBRARY=$(abspath $(<D)) BUILD=$(BUILD) sh tests/old_sqlite/check.sh" \
-	    "$(CC) -std=$(C_STD) -D_GNU_SOURCE -Werror -fsyntax-only -I$(OLD_SQLITE)/include -Iinclude -I. -Itools \
+	    "$(CC) -std=c23 -D_GNU_SOURCE -Werror -fsyntax-only -I$(OLD_SQLITE)/include -Iinclude -I. -Itools \
 	        $(wildcard store/*.c examples/*_database.c) examples/daemon.c tools/output/table_sink.c"

@@ -56,7 +56,7 @@ S3_CONSUMERS := $(BUILD)/tests/s3/consumer $(BUILD)/tests/s3/plain_consumer
 check-s3: $(S3_CONSUMERS)
 $(S3_CONSUMERS): tests/s3/consumer.c $(BUILD)/libkrc.a
 	@mkdir -p $(@D)
-	$(Q)$(CC) -std=$(C_STD) -Iinclude $(WARN) $(if $(filter consumer,$(@F)),-DUSE_ARCHIVES) $(ALL_LDFLAGS) $^ -o $@ $(LIBS)
+	$(Q)$(CC) -std=c23 -Iinclude $(WARN) $(if $(filter consumer,$(@F)),-DUSE_ARCHIVES) $(ALL_LDFLAGS) $^ -o $@ $(LIBS)
 
 check-brokers: $(if $(filter years lookups,$(or $(SCENARIOS),years)),$(MINIO) $(JUDGES)/installed-s3)
 

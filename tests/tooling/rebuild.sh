@@ -27,6 +27,8 @@ everything="extra.o $linked main.o version.o version.o" # the core has a version
 builds "$everything"
 same 'its progress' 'compiling base/ (2 of 21)' "$(grep -o 'compiling base.*' "$dir/out")"
 builds '' WERROR=1 V=1
+builds "extra.o $linked version.o version.o" C_STD=c11 V=1
+same 'what is compiled as C11' 3 "$(grep -c ' -std=c11 .* -c ' "$dir/out")"
 set --
 for option in LINK_OPENSSL=1 CPPFLAGS=-DNDEBUG "CC=cc -pipe" "CFLAGS=-DTEXT='\"a, #b\"'"; do
     set -- "$@" "$option"
