@@ -50,7 +50,15 @@ function(krc_ask_make target result)
   set(${result} "${output}" PARENT_SCOPE)
 endfunction()
 
-krc_ask_make(deps notes)
+# Inside another project, a library is built only if something links it, so the compiler may be one
+# that can build only the core.
+if(CMAKE_SOURCE_DIR STREQUAL PROJECT_SOURCE_DIR)
+  set(by_default ALL)
+  krc_ask_make(deps notes)
+else()
+  set(by_default "")
+  krc_ask_make("deps;ONLY_CORE=1" notes)
+endif()
 krc_ask_make(print-LIBS libraries)
 krc_ask_make(print-WITH_ARCHIVES archives)
 krc_ask_make(print-CORE_LIBS core_libraries)
@@ -61,13 +69,6 @@ foreach(name HAVE_ISAL LINK_OPENSSL LINK_PCRE2)
 endforeach()
 
 cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
-
-# Inside another project, a library is built only if something links it.
-if(CMAKE_SOURCE_DIR STREQUAL PROJECT_SOURCE_DIR)
-  set(by_default ALL)
-else()
-  set(by_default "")
-endif()
 
 function(krc_add_library name builder archive link_flags)
   add_custom_target(${builder} ${by_default} COMMAND ${make} -j${cores} ${archive}
@@ -83,5 +84,9 @@ endfunction()
 
 krc_add_library(krc::core krc_core build/release/libkrc-core.a "${core_libraries}")
 krc_add_library(krc::krc krc_library build/release/libkrc.a "${libraries} ${archives}")
-# The two share objects, which two makes must not write at once.
-add_dependencies(krc_library krc_core)
+# The two share objects, which two makes must not write at once.  But if make is going to refuse the
+# compiler for krc::krc, it must not compile the core first.
+execute_process(COMMAND ${make} deps RESULT_VARIABLE status OUTPUT_QUIET ERROR_QUIET)
+if(status EQUAL 0)
+  add_dependencies(krc_library krc_core)
+endif()

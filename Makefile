@@ -82,10 +82,11 @@ LIBS        := $(DEPS_LIBS) -pthread
 .PHONY: all
 all: $(BUILD)/krc $(BUILD)/libkrc.a $(BUILD)/$(SHARED) core ## the command and the libraries, in build/release/
 
+STANDARD := c23
 define COMPILE
 @mkdir -p $(@D)
 @$(PROGRESS)
-$(Q)$(CC) $(ANY_FOLDER) $(ALL_CFLAGS) $(LIGHT_DEBUG) -c $< -o $@
+$(Q)$(CC) $(ANY_FOLDER) $(subst -std=c23,-std=$(STANDARD),$(ALL_CFLAGS)) $(LIGHT_DEBUG) -c $< -o $@
 endef
 
 $(BUILD)/%.o: %.c $(OPTIONS)/COMPILING | deps

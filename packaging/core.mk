@@ -9,8 +9,7 @@ CORE_OWN_OBJ  := $(CORE_OWN_SRC:%.c=$(BUILD)/core/%.o)
 CORE_OBJ      := $(patsubst %.c,$(BUILD)/%.o,$(filter-out $(CORE_OWN_SRC),$(CORE_SRC))) $(CORE_OWN_OBJ)
 CORE_LIBS     := $(REQUIRED_LIBS) -pthread
 
-# Of two standards, the compiler takes the last.
-$(CORE_OBJ) $(CORE_OWN_SRC:%.c=$(BUILD)/%.o): ALL_CFLAGS += $(filter-out -std=c23,-std=$(C_STD))
+$(CORE_OBJ) $(CORE_OWN_SRC:%.c=$(BUILD)/%.o): STANDARD := $(C_STD)
 $(CORE_OBJ) $(CORE_OWN_SRC:%.c=$(BUILD)/%.o): $(OPTIONS)/C_STD
 
 $(CORE_OWN_OBJ): ALL_CFLAGS += -DKRC_CORE -UKRC_WITH_ISAL

@@ -103,7 +103,7 @@ abi-dump: $(BUILD)/$(SHARED) ## rewrite packaging/libkrc.abi
 # ---- Debian's packages ---------------------------------------------------------------------------
 
 .PHONY: deb
-deb: ## build/deb/*.deb: krc, libkrc1 and libkrc-dev
+deb: deps ## build/deb/*.deb: krc, libkrc1 and libkrc-dev
 	@command -v dpkg-buildpackage >/dev/null || { echo "make deb needs: scripts/setup deb" >&2; exit 1; }
 	@rm -rf build/deb && mkdir -p build/deb/krc
 	@tar -c --exclude=./build --exclude=./.git . | tar -x -C build/deb/krc

@@ -55,10 +55,15 @@ else
 LOST += "note: built without MIT Kerberos (libkrb5-dev): no GSSAPI"
 endif
 
+# A compiler without C23 can build only the core, and only in another standard.
+ONLY_CORE = $(if $(filter-out core core-amalgamation $(BUILD)/libkrc-core.a,$(or $(MAKECMDGOALS),all)),,1)
+NEEDS_C23 = $(if $(ONLY_CORE),$(filter c23,$(C_STD)),1)
+
 .PHONY: deps
 deps:
 	@for tool in $(firstword $(CC)) pkg-config; do command -v $$tool >/dev/null || \
 	    { echo "missing program: $$tool" >&2; scripts/setup show >&2; exit 1; }; done
+	@$(if $(NEEDS_C23),scripts/check-compiler $(CC))
 ifneq ($(strip $(MISSING)),)
 	@echo "missing libraries (pkg-config does not find them): $(strip $(MISSING))" >&2
 	@scripts/setup show >&2

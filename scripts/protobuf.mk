@@ -19,7 +19,7 @@ PROTOBUF_MAIN := tools/output/decode/protobuf/module.cc
 PROTOBUF_REST := $(addprefix -include ,$(filter-out $(PROTOBUF_MAIN),$(PROTOBUF_SRC)))
 PROTOBUF_OBJ  := $(BUILD)/$(PROTOBUF_MAIN:.cc=.o)
 
-$(PROTOBUF_OBJ): $(PROTOBUF_SRC) $(OPTIONS)/COMPILING
+$(PROTOBUF_OBJ): $(PROTOBUF_SRC) $(OPTIONS)/COMPILING | deps
 	@mkdir -p $(@D)
 	@echo "  compiling the module for Protobuf"
 	$(Q)$(CXX) $(ANY_FOLDER) $(PROTOBUF_FLAGS) -DNDEBUG -fPIC -fvisibility=hidden -MMD -MP -Wall -Wextra \
