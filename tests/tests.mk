@@ -176,7 +176,7 @@ simulate: $(BUILD)/simulate ## readers and restores in a simulated cluster with 
 
 # ---- Generated pages, public header --------------------------------------------------------------
 
-GENERATED := $(patsubst %,docs/reference/%.md,findings gaps commits properties metrics krc krc-admin krc-bindings) \
+GENERATED := $(patsubst %,docs/reference/%.md,findings gaps commits properties options metrics krc krc-admin krc-bindings) \
              $(addprefix docs/reference/,krc krc-admin krc-bindings commands) \
              $(if $(filter release,$(VARIANT)),docs/reference/python) \
              docs/internals/states.md examples/saver/saver.c
@@ -190,12 +190,12 @@ $(GENERATOR)/%.md: $(GENERATOR)/%.o $(BUILD)/libkrc.a
 
 REFERENCE := $(BUILD)/docs/reference
 C_REFERENCE := $(patsubst include/%.h,$(REFERENCE)/%,$(wildcard include/*.h))
-$(C_REFERENCE:=.md): $(REFERENCE)/%.md: include/%.h $(wildcard include/*.h) consumer/config/property_list.h \
+$(C_REFERENCE:=.md): $(REFERENCE)/%.md: include/%.h $(wildcard include/*.h consumer/config/*_list.h) \
                                         docs/generate/headers.py docs/generate/comments.py
 	@rm -rf $(REFERENCE)/$* && $(CLANG_PYTHON) -B docs/generate/headers.py $< $(REFERENCE)
 $(C_REFERENCE): %: %.md ;
 
-$(patsubst %,$(REFERENCE)/%.md,findings gaps properties metrics): $(REFERENCE)/%: $(GENERATOR)/%
+$(patsubst %,$(REFERENCE)/%.md,findings gaps properties options metrics): $(REFERENCE)/%: $(GENERATOR)/%
 	@mkdir -p $(@D) && cp $< $@
 
 # Only the lines between two comments are generated.

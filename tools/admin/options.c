@@ -1,5 +1,5 @@
 /*
- * The table of options, and their values.
+ * Checks and keeps the values of options.
  */
 #include "admin/options.h"
 
@@ -16,7 +16,7 @@
 #include "base/vec.h"
 
 struct krc_options {
-    struct value {
+    struct krc_option_value {
         bool is_given;
         int64_t number;
         const char **texts; /* one, unless the option is repeatable */
@@ -33,15 +33,12 @@ struct krc_options {
 
 /* ---- The table ------------------------------------------------------------------------------- */
 
-/* NULL, or what is wrong with a text, given the earlier ones. */
-typedef const char *check_fn(const struct value *earlier, const char *text);
-
 const char *krc_mapped_name(const char *pair, const char *topic, size_t len)
 {
     return strncmp(pair, topic, len) == 0 && pair[len] == '=' ? pair + len + 1 : NULL;
 }
 
-static const char *check_pair(const struct value *earlier, const char *text)
+static const char *check_pair(const struct krc_option_value *earlier, const char *text)
 {
     size_t len = strcspn(text, "=");
     if (text[len] == '\0')
@@ -55,7 +52,7 @@ static const char *check_pair(const struct value *earlier, const char *text)
 }
 
 /* "." alone is allowed: topic names continue it. */
-static const char *check_prefix(const struct value *earlier, const char *text)
+static const char *check_prefix(const struct krc_option_value *earlier, const char *text)
 {
     (void)earlier;
     return text[0] != '\0' && strspn(text, KRC_NAME_LETTERS) == strlen(text)
@@ -63,7 +60,7 @@ static const char *check_prefix(const struct value *earlier, const char *text)
                : "not a valid prefix of topic names; use one such as us-west.";
 }
 
-static const char *check_point(const struct value *earlier, const char *text)
+static const char *check_point(const struct krc_option_value *earlier, const char *text)
 {
     const char *digits = text + (*text == '@');
     size_t len = strspn(digits, "0123456789");
@@ -74,95 +71,24 @@ static const char *check_point(const struct value *earlier, const char *text)
                : "use latest, an id, or @ and a time";
 }
 
-static const char *check_compression(const struct value *earlier, const char *text)
+static const char *check_compression(const struct krc_option_value *earlier, const char *text)
 {
     (void)earlier;
     return strcmp(text, "zstd") == 0 || strcmp(text, "none") == 0 ? NULL : "use zstd or none";
 }
 
-static const char *check_replication_factor(const struct value *earlier, const char *text)
+static const char *check_replication_factor(const struct krc_option_value *earlier,
+                                            const char *text)
 {
     (void)earlier;
     return strtoll(text, NULL, 10) != 0 ? NULL
                                         : "use a number above 0, or -1 for the target's default";
 }
 
-#define ROW(id, text, ...) [KRC_OPTION_##id] = {text, "option " text, .type = __VA_ARGS__}
-
-static const struct row {
-    const char *name, *label;
-    enum { BY_SETTER, SWITCH, NUMBER, TEXT, REPEATABLE } type;
-    int64_t least, most, default_value;
-    check_fn *check;
-    enum krc_option goes_with;
-} option_rows[KRC_OPTION_COUNT] = {
-    ROW(GROUP, "group", TEXT),
-    ROW(PARTIAL, "partial", SWITCH),
-    ROW(PRINTABLE, "printable", SWITCH),
-    ROW(EXACT, "exact", SWITCH),
-    ROW(READ_MAX, "read-max", NUMBER, .least = 1, .most = INT64_MAX),
-    ROW(RESET, "reset", SWITCH),
-    ROW(REWIND_ONLY, "rewind-only", SWITCH, .goes_with = KRC_OPTION_RESET),
-    ROW(TO_GROUP, "to-group", TEXT),
-    ROW(MAP_TOPIC, "map-topic", REPEATABLE, .check = check_pair),
-    ROW(TOPIC_PREFIX, "topic-prefix", TEXT, .check = check_prefix),
-    ROW(FORCE, "force", SWITCH),
-    ROW(SKIP_ACTIVE, "skip-active", SWITCH),
-    ROW(DROP_METADATA, "drop-metadata", SWITCH),
-    ROW(ONLY_GROUP, "only-group", REPEATABLE),
-    ROW(REPORT, "report", TEXT),
-    ROW(SAME_OFFSETS, "same-offsets", SWITCH),
-    ROW(COUNT_RECORDS, "count-records", SWITCH),
-    ROW(ALLOW_BEYOND_END, "allow-beyond-end", SWITCH),
-    ROW(NO_JSON, "no-json", SWITCH),
-    ROW(IGNORE_TIMESTAMPS, "ignore-timestamps", SWITCH),
-    ROW(IGNORE_HEADER, "ignore-header", REPEATABLE),
-    ROW(IGNORE_HEADERS, "ignore-headers", SWITCH),
-    ROW(ALLOW_CLEANUP, "allow-cleanup", SWITCH),
-    ROW(WINDOW_MS, "window-ms", NUMBER, .most = INT64_MAX, .default_value = 120000),
-    ROW(UNREAD_MAX, "unread-max", NUMBER, .least = 1, .most = INT32_MAX),
-    ROW(COORDINATORS, "coordinators", TEXT),
-    ROW(DRY_RUN, "dry-run", SWITCH),
-    ROW(INCLUDE_OPEN, "include-open", SWITCH),
-    ROW(LOG_DIR, "log-dir", REPEATABLE),
-    ROW(JSONL, "jsonl", REPEATABLE),
-    ROW(BASE64, "base64", SWITCH),
-    ROW(START, "start", NUMBER, .most = INT64_MAX / 2, .default_value = -1),
-    ROW(START_MS, "start-ms", NUMBER, .most = INT64_MAX / 2, .default_value = -1),
-    ROW(UNTIL, "until", NUMBER, .most = INT64_MAX / 2, .default_value = -1),
-    ROW(UNTIL_MS, "until-ms", NUMBER, .most = INT64_MAX / 2, .default_value = -1),
-    ROW(UNTIL_HWM, "until-hwm", SWITCH),
-    ROW(STORE, "store", TEXT),
-    ROW(TRANSACTIONAL_ID_PREFIX, "transactional-id-prefix", TEXT),
-    ROW(NO_TRANSACTIONS, "no-transactions", SWITCH),
-    ROW(NO_GROUPS, "no-groups", SWITCH),
-    ROW(ALLOW_MEMBERS, "allow-members", SWITCH),
-    ROW(AS_IT_WAS, "as-it-was", SWITCH),
-    ROW(STANDBY, "standby", SWITCH),
-    ROW(SAVED_RETENTION, "saved-retention", SWITCH),
-    ROW(REPLICATION_FACTOR, "replication-factor", NUMBER, .least = -1, .most = INT16_MAX,
-        .check = check_replication_factor),
-    ROW(STAY_CONNECTED, "stay-connected", SWITCH),
-    ROW(HISTORY, "history", NUMBER, .least = 1, .most = INT32_MAX),
-    ROW(POINT, "point", TEXT, .check = check_point),
-    ROW(MISSING_ONLY, "missing-only", SWITCH),
-    ROW(SHIPPED, "shipped", SWITCH),
-    ROW(TOPIC, "topic", REPEATABLE),
-    ROW(EXCLUDE, "exclude", REPEATABLE),
-    ROW(COMPRESS, "compress", TEXT, .check = check_compression),
-    ROW(FULL_EVERY_MS, "full-every-ms", NUMBER, .least = 1, .most = INT64_MAX / 2),
-    ROW(KEEP_MS, "keep-ms", NUMBER, .least = 1, .most = INT64_MAX / 2),
-    ROW(JOBS, "jobs", NUMBER, .least = 1, .most = 1024, .default_value = 1),
-    ROW(FOLLOW, "follow", SWITCH),
-    ROW(JOIN, "join", SWITCH),
-    ROW(MAX_AGE_MS, "max-age-ms", NUMBER, .least = 1, .most = INT64_MAX / 2),
-    ROW(IGNORE_POINTS, "ignore-points", SWITCH),
-    ROW(NOT_COMPACTED, "not-compacted", SWITCH),
-    ROW(SAVE_RESULT, "save-result", SWITCH),
-    [KRC_OPTION_FILTER] = {.label = "a filter"},
-    [KRC_OPTION_SELECTION] = {.label = "a selection of partitions"},
-    [KRC_OPTION_PROGRESS] = {.label = "a progress function"},
-};
+#define ROW(constant, text, kind, ...) \
+    {text, KRC_##kind == KRC_BY_SETTER ? text : "option " text, KRC_##kind, .calls = __VA_ARGS__},
+const struct krc_option_row krc_option_rows[KRC_OPTION_COUNT] = {KRC_ADMIN_OPTIONS(ROW)};
+#undef ROW
 
 /* The option's constant, or an error. */
 static int find(const char *name, krc_error *error)
@@ -171,11 +97,12 @@ static int find(const char *name, krc_error *error)
         return krc_fail(error, KRC_E_INVALID, "the option name is NULL");
     struct krc_nearest nearest = krc_nearest(name);
     for (int i = 0; i < KRC_OPTION_COUNT; i++)
-        if (option_rows[i].name != NULL && strcmp(option_rows[i].name, name) == 0)
+        if (krc_option_rows[i].type != KRC_BY_SETTER && strcmp(krc_option_rows[i].name, name) == 0)
             return i;
     for (int i = 0; i < KRC_OPTION_COUNT; i++)
-        if (option_rows[i].name != NULL)
-            krc_nearest_consider(&nearest, option_rows[i].name, strlen(option_rows[i].name));
+        if (krc_option_rows[i].type != KRC_BY_SETTER)
+            krc_nearest_consider(&nearest, krc_option_rows[i].name,
+                                 strlen(krc_option_rows[i].name));
     if (krc_nearest_is_near(&nearest))
         return krc_fail(error, KRC_E_INVALID, "unknown option \"%s\"; the nearest is \"%s\"", name,
                         nearest.name);
@@ -214,20 +141,20 @@ static int set_number(krc_options *options, int i, const char *text, krc_error *
     char *end;
     errno = 0;
     long long number = strtoll(text, &end, 10);
-    if (errno != 0 || end == text || *end != '\0' || number < option_rows[i].least ||
-        number > option_rows[i].most)
+    if (errno != 0 || end == text || *end != '\0' || number < krc_option_rows[i].least ||
+        number > krc_option_rows[i].most)
         return krc_fail(error, KRC_E_INVALID, "%s \"%s\": must be a number from %lld to %lld",
-                        krc_option_label(options, i), text, (long long)option_rows[i].least,
-                        (long long)option_rows[i].most);
+                        krc_option_label(options, i), text, (long long)krc_option_rows[i].least,
+                        (long long)krc_option_rows[i].most);
     options->values[i].number = number;
     return KRC_OK;
 }
 
 static int set_text(krc_options *options, int i, const char *text, krc_error *error)
 {
-    struct value *value = &options->values[i];
+    struct krc_option_value *value = &options->values[i];
     KRC_TRY(krc_arena_keep(&options->arena, &text, text, error));
-    if (option_rows[i].type == REPEATABLE || value->count == 0) {
+    if (krc_option_rows[i].type == KRC_REPEATABLE || value->count == 0) {
         KRC_TRY(KRC_GROW(value->texts, value->count, error));
         value->count++;
     }
@@ -242,14 +169,15 @@ int krc_options_set(krc_options *options, const char *name, const char *value, k
     if (value == NULL)
         return krc_fail(error, KRC_E_INVALID, "%s has no value: it is NULL",
                         krc_option_label(options, i));
-    const char *fault =
-        option_rows[i].check == NULL ? NULL : option_rows[i].check(&options->values[i], value);
+    const char *fault = krc_option_rows[i].check == NULL
+                            ? NULL
+                            : krc_option_rows[i].check(&options->values[i], value);
     if (fault != NULL)
         return krc_fail(error, KRC_E_INVALID, "%s \"%s\": %s", krc_option_label(options, i), value,
                         fault);
-    KRC_TRY(option_rows[i].type == SWITCH   ? set_switch(options, i, value, error)
-            : option_rows[i].type == NUMBER ? set_number(options, i, value, error)
-                                            : set_text(options, i, value, error));
+    KRC_TRY(krc_option_rows[i].type == KRC_SWITCH   ? set_switch(options, i, value, error)
+            : krc_option_rows[i].type == KRC_NUMBER ? set_number(options, i, value, error)
+                                                    : set_text(options, i, value, error));
     options->values[i].is_given = true;
     return KRC_OK;
 }
@@ -303,13 +231,13 @@ int krc_options_copy(krc_options **copy, const krc_options *options, krc_error *
     if (to == NULL)
         return krc_fail_nomem(error, sizeof *to);
     for (int i = 0; i < KRC_OPTION_COUNT; i++) {
-        const struct value *value = &options->values[i];
+        const struct krc_option_value *value = &options->values[i];
         to->values[i].is_given = value->is_given;
         to->values[i].number = value->number;
         for (size_t k = 0; k < value->count; k++)
             KRC_TRY(set_text(to, i, value->texts[k], error));
         if (value->label != NULL)
-            KRC_TRY(krc_options_set_label(to, option_rows[i].name, value->label, error));
+            KRC_TRY(krc_options_set_label(to, krc_option_rows[i].name, value->label, error));
     }
     for (size_t i = 0; (row = krc_committed_at(options->selection, i)) != NULL; i++)
         KRC_TRY(krc_options_select(to, row->topic, row->partition, error));
@@ -333,22 +261,29 @@ static bool is_given(const krc_options *options, enum krc_option option)
     return options != NULL && options->values[option].is_given;
 }
 
-int krc_options_check(const krc_options *options, uint64_t used, const char *function,
-                      krc_error *error)
+static bool lists_call(const char *calls, const char *call)
 {
-    for (int i = 0; i < KRC_OPTION_COUNT; i++) {
-        int bit = i < KRC_OPTION_BITS ? i : (int)option_rows[i].goes_with;
-        if (is_given(options, i) && (used >> bit & 1) == 0)
-            return krc_fail(error, KRC_E_INVALID, "%s does not use %s", function,
-                            krc_option_label(options, i));
+    for (size_t len; *calls != '\0'; calls += len + strspn(calls + len, ", ")) {
+        len = strcspn(calls, ",");
+        if (len == strlen(call) && strncmp(calls, call, len) == 0)
+            return true;
     }
+    return false;
+}
+
+int krc_options_check(const krc_options *options, const char *call, krc_error *error)
+{
+    for (int i = 0; i < KRC_OPTION_COUNT; i++)
+        if (is_given(options, i) && !lists_call(krc_option_rows[i].calls, call))
+            return krc_fail(error, KRC_E_INVALID, "%s does not use %s", call,
+                            krc_option_label(options, i));
     return KRC_OK;
 }
 
 int64_t krc_option_number(const krc_options *options, enum krc_option option)
 {
     return is_given(options, option) ? options->values[option].number
-                                     : option_rows[option].default_value;
+                                     : krc_option_rows[option].default_value;
 }
 
 const char *krc_option_text(const krc_options *options, enum krc_option option)
@@ -366,7 +301,7 @@ const char *const *krc_option_values(const krc_options *options, enum krc_option
 const char *krc_option_label(const krc_options *options, enum krc_option option)
 {
     return options != NULL && options->values[option].label != NULL ? options->values[option].label
-                                                                    : option_rows[option].label;
+                                                                    : krc_option_rows[option].label;
 }
 
 const krc_committed_list *krc_options_selection(const krc_options *options)

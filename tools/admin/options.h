@@ -1,94 +1,34 @@
 /*
- * The options of the calls of krc-admin.h.  A new option needs a constant here, a row in options.c,
- * and a line in the comment of each function that uses it.  All functions accept NULL for no
- * options.
+ * Reads the options of the calls of krc-admin.h, which option_table.h declares.  All functions accept
+ * NULL for no options.
  */
 #ifndef KRC_ADMIN_OPTIONS_H
 #define KRC_ADMIN_OPTIONS_H
 
 #include <krc-admin.h>
 
+#include "admin/option_table.h"
 #include "base/names.h"
 
-enum krc_option {
-    KRC_OPTION_GROUP,
-    KRC_OPTION_PARTIAL,
-    KRC_OPTION_PRINTABLE,
-    KRC_OPTION_EXACT,
-    KRC_OPTION_READ_MAX,
-    KRC_OPTION_RESET,
-    KRC_OPTION_TO_GROUP,
-    KRC_OPTION_MAP_TOPIC,
-    KRC_OPTION_TOPIC_PREFIX,
-    KRC_OPTION_FORCE,
-    KRC_OPTION_SKIP_ACTIVE,
-    KRC_OPTION_DROP_METADATA,
-    KRC_OPTION_ONLY_GROUP,
-    KRC_OPTION_REPORT,
-    KRC_OPTION_SAME_OFFSETS,
-    KRC_OPTION_COUNT_RECORDS,
-    KRC_OPTION_ALLOW_BEYOND_END,
-    KRC_OPTION_NO_JSON,
-    KRC_OPTION_IGNORE_TIMESTAMPS,
-    KRC_OPTION_IGNORE_HEADER,
-    KRC_OPTION_IGNORE_HEADERS,
-    KRC_OPTION_ALLOW_CLEANUP,
-    KRC_OPTION_WINDOW_MS,
-    KRC_OPTION_UNREAD_MAX,
-    KRC_OPTION_COORDINATORS,
-    KRC_OPTION_DRY_RUN,
-    KRC_OPTION_INCLUDE_OPEN,
-    KRC_OPTION_LOG_DIR,
-    KRC_OPTION_JSONL,
-    KRC_OPTION_BASE64,
-    KRC_OPTION_START,
-    KRC_OPTION_START_MS,
-    KRC_OPTION_UNTIL,
-    KRC_OPTION_UNTIL_MS,
-    KRC_OPTION_UNTIL_HWM,
-    KRC_OPTION_STORE,
-    KRC_OPTION_STANDBY,
-    KRC_OPTION_TRANSACTIONAL_ID_PREFIX,
-    KRC_OPTION_NO_TRANSACTIONS,
-    KRC_OPTION_NO_GROUPS,
-    KRC_OPTION_ALLOW_MEMBERS,
-    KRC_OPTION_AS_IT_WAS,
-    KRC_OPTION_SAVED_RETENTION,
-    KRC_OPTION_REPLICATION_FACTOR,
-    KRC_OPTION_STAY_CONNECTED,
-    KRC_OPTION_HISTORY,
-    KRC_OPTION_POINT,
-    KRC_OPTION_MISSING_ONLY,
-    KRC_OPTION_SHIPPED,
-    KRC_OPTION_TOPIC,
-    KRC_OPTION_EXCLUDE,
-    KRC_OPTION_COMPRESS,
-    KRC_OPTION_KEEP_MS,
-    KRC_OPTION_FULL_EVERY_MS,
-    KRC_OPTION_JOBS,
-    KRC_OPTION_FOLLOW,
-    KRC_OPTION_JOIN,
-    KRC_OPTION_MAX_AGE_MS,
-    KRC_OPTION_IGNORE_POINTS,
-    KRC_OPTION_NOT_COMPACTED,
-    KRC_OPTION_SAVE_RESULT,
-    /* The following options are set by their own functions, not by krc_options_set. */
-    KRC_OPTION_SELECTION,
-    KRC_OPTION_PROGRESS,
-    KRC_OPTION_FILTER,
-    KRC_OPTION_BITS,
-    /* The following options have no bit of their own.  Each is accepted wherever the option in its
-     * row's field `goes_with` is. */
-    KRC_OPTION_REWIND_ONLY = KRC_OPTION_BITS,
-    KRC_OPTION_COUNT
+#define KRC_OPTION_CONSTANT(constant, ...) KRC_OPTION_##constant,
+enum krc_option { KRC_ADMIN_OPTIONS(KRC_OPTION_CONSTANT) KRC_OPTION_COUNT };
+
+struct krc_option_value;
+
+struct krc_option_row {
+    const char *name, *label; /* the label is for messages */
+    enum { KRC_BY_SETTER, KRC_SWITCH, KRC_NUMBER, KRC_TEXT, KRC_REPEATABLE } type;
+    const char *calls; /* separated by ", " */
+    int64_t least, most, default_value;
+    /* Returns what is wrong with a text, given the earlier ones, or NULL.  The function may be
+     * NULL. */
+    const char *(*check)(const struct krc_option_value *earlier, const char *text);
 };
 
-#define KRC_USES(name) (UINT64_C(1) << KRC_OPTION_##name)
-_Static_assert(KRC_OPTION_BITS <= 64, "KRC_USES needs one bit of a uint64_t for each option");
+extern const struct krc_option_row krc_option_rows[KRC_OPTION_COUNT];
 
-/* Fails with KRC_E_INVALID if an option is set that is not among `used`, a sum of KRC_USES. */
-int krc_options_check(const krc_options *options, uint64_t used, const char *function,
-                      krc_error *error) KRC_MUST_USE;
+/* Fails with KRC_E_INVALID if an option is set whose row does not list `call`. */
+int krc_options_check(const krc_options *options, const char *call, krc_error *error) KRC_MUST_USE;
 
 /* Copies `options`, which must not be NULL.  Free the copy even after an error. */
 int krc_options_copy(krc_options **copy, const krc_options *options, krc_error *error) KRC_MUST_USE;

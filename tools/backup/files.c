@@ -160,8 +160,7 @@ int krc_list_files(const krc_config *config, const char *archive, const krc_opti
 {
     krc_error why = {0};
     *files = NULL;
-    KRC_TRY(krc_options_check(options, KRC_USES(SELECTION) | KRC_USES(FILTER) | KRC_USES(SHIPPED),
-                              __func__, error));
+    KRC_TRY(krc_options_check(options, __func__, error));
     if (archive == NULL || archive[0] == '\0')
         return krc_fail(error, KRC_E_INVALID, "nothing to list: name an archive");
     krc_archive_file_list *result = calloc(1, sizeof *result);

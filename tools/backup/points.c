@@ -163,7 +163,7 @@ int krc_list_points(const krc_config *config, const char *archive, const krc_opt
 {
     krc_error why = {0};
     *points = NULL;
-    KRC_TRY(krc_options_check(options, KRC_USES(SELECTION), __func__, error));
+    KRC_TRY(krc_options_check(options, __func__, error));
     if (archive == NULL || archive[0] == '\0')
         return krc_fail(error, KRC_E_INVALID, "nothing to list: name an archive");
     struct point_listing l = {NULL, krc_options_selection(options),

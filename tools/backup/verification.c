@@ -117,9 +117,7 @@ int krc_verify_archive(const krc_config *config, const char *archive, const krc_
 {
     krc_error why = {0};
     *verification = NULL;
-    KRC_TRY(krc_options_check(
-        options, KRC_USES(SELECTION) | KRC_USES(FILTER) | KRC_USES(LOG_DIR) | KRC_USES(SAVE_RESULT),
-        __func__, error));
+    KRC_TRY(krc_options_check(options, __func__, error));
     if (archive == NULL || archive[0] == '\0')
         return krc_fail(error, KRC_E_INVALID, "nothing to verify: name an archive");
     krc_verification *result = calloc(1, sizeof *result);

@@ -480,9 +480,7 @@ int krc_find_in_copy(krc_admin *source, krc_admin *target, const krc_committed_l
 
 static int plan_migration(struct planning *p)
 {
-    const uint64_t used = KRC_SEARCH_OPTIONS | KRC_USES(TO_GROUP) | KRC_USES(FORCE) |
-                          KRC_USES(REPORT) | KRC_USES(SKIP_ACTIVE) | KRC_USES(DROP_METADATA);
-    KRC_TRY(krc_options_check(p->options, used, "krc_admin_plan_migration", p->error));
+    KRC_TRY(krc_options_check(p->options, "krc_admin_plan_migration", p->error));
     p->only_group = krc_committed_only_group(p->offsets);
     KRC_TRY(check(p));
     KRC_TRY(begin_plan(p));

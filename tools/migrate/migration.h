@@ -6,12 +6,6 @@
 
 #include "admin/options.h"
 
-#define KRC_SEARCH_OPTIONS                                                                      \
-    (KRC_USES(MAP_TOPIC) | KRC_USES(TOPIC_PREFIX) | KRC_USES(SAME_OFFSETS) |                    \
-     KRC_USES(IGNORE_TIMESTAMPS) | KRC_USES(IGNORE_HEADER) | KRC_USES(IGNORE_HEADERS) |         \
-     KRC_USES(WINDOW_MS) | KRC_USES(UNREAD_MAX) | KRC_USES(COUNT_RECORDS) | KRC_USES(NO_JSON) | \
-     KRC_USES(PROGRESS))
-
 /*
  * Makes a read-only plan, without looking at any group.  `offsets` must not be empty, and each row
  * must have an offset.  `is_history`: no consumer will resume at these offsets, so they are only

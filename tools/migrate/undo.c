@@ -385,7 +385,7 @@ int krc_admin_plan_undo(krc_admin *target, const char *report, const krc_options
 {
     krc_error why = {0};
     *plan = NULL;
-    int rc = krc_options_check(options, KRC_USES(FORCE) | KRC_USES(ONLY_GROUP), __func__, &why);
+    int rc = krc_options_check(options, __func__, &why);
     if (rc >= 0)
         rc = plan_undo(target, report, options, plan, &why);
     return krc_plan_return(rc, plan, &why, error);

@@ -97,8 +97,18 @@ def test_python_has_all_of_the_admin_header():
         assert set(re.findall(r"(\w+)[,;]", body)) - as_tuples <= set(row.__dataclass_fields__)
 
 
+OPTION_TABLE = Path("tools/admin/option_table.h")
+
+
+def test_options_name_calls_that_exist():
+    calls = set(re.findall(r"\bkrc_\w+", OPTION_TABLE.read_text().split("OPTIONS(X)")[1]))
+    declared = re.findall(r"(krc_\w+)\([^;()]*const krc_options \*",
+                          Path("include/krc-admin.h").read_text())
+    assert calls and calls <= set(declared)
+
+
 def test_python_has_all_options():
-    rows = re.findall(r'^    ROW\(\w+, "([\w-]+)"', Path("tools/admin/options.c").read_text(), re.M)
+    rows = re.findall(r'^    X\(\w+, "([\w-]+)"', OPTION_TABLE.read_text(), re.M)
     methods = [*vars(krc.Admin).values(), krc.Offsets.from_text, krc.Offsets.to_text, krc.prune,
                krc.list_files, krc.run_backup, krc.check_backup, krc.verify_archive]
     keywords = {name for one in methods for name in getattr(one, "__kwdefaults__", None) or ()}

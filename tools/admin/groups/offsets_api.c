@@ -113,7 +113,7 @@ int krc_admin_fetch_offsets(krc_admin *admin, const char *group, const krc_optio
     krc_error why = {0};
     krc_committed_list *rows = NULL;
     krc_group_list *found = NULL;
-    int rc = krc_options_check(options, KRC_USES(SELECTION) | KRC_USES(PARTIAL), __func__, &why);
+    int rc = krc_options_check(options, __func__, &why);
     if (rc >= 0)
         rc = fetch(admin, group, options, &rows, &found, &why);
     if (rc >= 0)
@@ -169,7 +169,7 @@ int krc_admin_describe_groups(krc_admin *admin, const char *group, const krc_opt
 {
     krc_error why = {0};
     *groups = NULL;
-    int rc = krc_options_check(options, KRC_USES(PARTIAL), __func__, &why);
+    int rc = krc_options_check(options, __func__, &why);
     if (rc >= 0)
         rc = judge_listing(admin, options, describe(admin, group, groups, &why), &why);
     if (rc == KRC_E_UNSUPPORTED && group != NULL &&
@@ -225,7 +225,7 @@ int krc_admin_set_offsets(krc_admin *admin, const krc_committed_list *offsets,
                           const krc_options *options, krc_error *error)
 {
     krc_error why = {0};
-    int rc = krc_options_check(options, 0, __func__, &why);
+    int rc = krc_options_check(options, __func__, &why);
     if (rc >= 0)
         rc = krc_admin_check_rows(admin, offsets, options, &why);
     if (rc >= 0)
@@ -254,7 +254,7 @@ int krc_admin_delete_offsets(krc_admin *admin, const krc_committed_list *offsets
                              const krc_options *options, krc_error *error)
 {
     krc_error why = {0};
-    KRC_TRY(krc_options_check(options, 0, __func__, error));
+    KRC_TRY(krc_options_check(options, __func__, error));
     return krc_return(delete_offsets(admin, offsets, &why), &why, error);
 }
 
@@ -279,7 +279,7 @@ int krc_admin_delete_group(krc_admin *admin, const char *group, const krc_option
                            krc_error *error)
 {
     krc_error why = {0};
-    KRC_TRY(krc_options_check(options, 0, __func__, error));
+    KRC_TRY(krc_options_check(options, __func__, error));
     return krc_return(delete_group(admin, group, &why), &why, error);
 }
 
@@ -291,7 +291,7 @@ int krc_committed_from_text(krc_committed_list **offsets, const char *text, size
     krc_error why = {0};
     *offsets = krc_committed_list_new();
     int rc = *offsets == NULL ? krc_fail_nomem(&why, sizeof **offsets)
-                              : krc_options_check(options, KRC_USES(GROUP), __func__, &why);
+                              : krc_options_check(options, __func__, &why);
     if (rc >= 0 && text == NULL)
         rc = krc_fail(&why, KRC_E_INVALID, "no text to parse: it is NULL");
     if (rc >= 0)
@@ -321,7 +321,7 @@ int krc_committed_to_text(krc_committed_list *offsets, enum krc_text_format form
 {
     size_t len;
     *text = NULL;
-    KRC_TRY(krc_options_check(options, KRC_USES(PRINTABLE), __func__, error));
+    KRC_TRY(krc_options_check(options, __func__, error));
     KRC_TRY(check_format(offsets, format, error));
     if (offsets == NULL) { /* no list can own this text */
         *text = format == KRC_TEXT_JSON ? "[\n]\n" : "\n";

@@ -413,6 +413,6 @@ static int apply(krc_admin *admin, krc_plan *plan, krc_error *error)
 int krc_admin_apply(krc_admin *admin, krc_plan *plan, const krc_options *options, krc_error *error)
 {
     krc_error why = {0};
-    KRC_TRY(krc_options_check(options, 0, __func__, error));
+    KRC_TRY(krc_options_check(options, __func__, error));
     return krc_return(apply(admin, plan, &why), &why, error);
 }

@@ -408,7 +408,7 @@ int krc_admin_plan_reset(krc_admin *admin, const char *group, enum krc_reset_tar
     const struct resetting r = {admin, target, value,
                                 krc_option_number(options, KRC_OPTION_REWIND_ONLY), &why};
     *plan = NULL;
-    int rc = krc_options_check(options, KRC_USES(SELECTION) | KRC_USES(RESET), __func__, &why);
+    int rc = krc_options_check(options, __func__, &why);
     if (rc >= 0)
         rc = plan_reset(&r, group, krc_options_selection(options), plan);
     if (rc >= 0)
@@ -499,7 +499,7 @@ int krc_admin_plan_import(krc_admin *admin, const krc_committed_list *offsets,
 {
     krc_error why = {0};
     *plan = NULL;
-    int rc = krc_options_check(options, KRC_USES(RESET), __func__, &why);
+    int rc = krc_options_check(options, __func__, &why);
     if (rc >= 0)
         rc = krc_admin_check_rows(admin, offsets, options, &why);
     if (rc >= 0 && krc_committed_count(offsets) == 0)

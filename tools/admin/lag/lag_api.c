@@ -124,7 +124,7 @@ int krc_admin_measure_lag(krc_admin *admin, const krc_committed_list *offsets,
 {
     krc_error why = {0};
     *lags = NULL;
-    int rc = krc_options_check(options, KRC_USES(EXACT) | KRC_USES(READ_MAX), __func__, &why);
+    int rc = krc_options_check(options, __func__, &why);
     if (rc >= 0)
         rc = measure(admin, offsets, options, lags, &why);
     if (rc < 0) {
@@ -149,7 +149,7 @@ int krc_admin_check_offsets(krc_admin *admin, krc_committed_list *offsets,
     krc_lag_list *lags = NULL;
     const struct krc_lag *lag;
     krc *logs;
-    int rc = krc_options_check(options, 0, __func__, &why);
+    int rc = krc_options_check(options, __func__, &why);
     if (rc >= 0)
         rc = krc_admin_need_logs(admin, "checking offsets", &why);
     if (rc >= 0)

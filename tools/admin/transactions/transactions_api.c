@@ -190,8 +190,7 @@ int krc_admin_list_transactions(krc_admin *admin, const krc_options *options,
 {
     krc_error why = {0};
     struct listing l = {admin, options, .error = &why};
-    int rc = krc_options_check(
-        options, KRC_USES(SELECTION) | KRC_USES(PROGRESS) | KRC_USES(COORDINATORS), __func__, &why);
+    int rc = krc_options_check(options, __func__, &why);
     if (rc >= 0)
         rc = list_selected(&l, krc_options_selection(options));
     *list = rc < 0 ? NULL : l.list;
@@ -294,7 +293,7 @@ int krc_admin_abort_transaction(krc_admin *admin, const char *topic, int32_t par
     krc_error why = {0};
     struct listing l = {admin, options, .error = &why};
     krc_committed_list *selection = krc_committed_list_new();
-    int rc = krc_options_check(options, KRC_USES(DRY_RUN) | KRC_USES(INCLUDE_OPEN), __func__, &why);
+    int rc = krc_options_check(options, __func__, &why);
     if (rc >= 0 && !krc_admin_has_cluster(admin))
         rc = krc_fail(&why, KRC_E_STATE,
                       "only a cluster can abort a transaction: set bootstrap.servers");

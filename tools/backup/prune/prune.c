@@ -279,11 +279,6 @@ int krc_prune(const krc_config *config, const char *archive, int64_t before_ms,
 {
     const struct krc_prune_request request = {config, archive, before_ms, .options = options};
     *pruning = NULL;
-    KRC_TRY(krc_options_check(options,
-                              KRC_USES(FILTER) | KRC_USES(SELECTION) | KRC_USES(PROGRESS) |
-                                  KRC_USES(DRY_RUN) | KRC_USES(MISSING_ONLY) | KRC_USES(FORCE) |
-                                  KRC_USES(KEEP_MS) | KRC_USES(IGNORE_POINTS) |
-                                  KRC_USES(NOT_COMPACTED),
-                              "krc_prune", error));
+    KRC_TRY(krc_options_check(options, __func__, error));
     return krc_prune_as(&request, pruning, error);
 }

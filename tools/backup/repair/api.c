@@ -140,9 +140,7 @@ int krc_repair(const krc_config *config, const char *archive, const krc_options 
 {
     krc_error why = {0};
     struct krc_lock lock = {.fd = -1};
-    KRC_TRY(krc_options_check(
-        options, KRC_USES(DRY_RUN) | KRC_USES(FILTER) | KRC_USES(SELECTION) | KRC_USES(PROGRESS),
-        "krc_repair", error));
+    KRC_TRY(krc_options_check(options, __func__, error));
     struct krc_repairing r = {config,
                               options,
                               !krc_option_number(options, KRC_OPTION_DRY_RUN),

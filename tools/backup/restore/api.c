@@ -191,16 +191,7 @@ static int open_and_plan(krc_restore *r)
 
 static int plan(krc_restore *r)
 {
-    const uint64_t used = KRC_USES(LOG_DIR) | KRC_USES(JSONL) | KRC_USES(BASE64) | KRC_USES(START) |
-                          KRC_USES(START_MS) | KRC_USES(UNTIL) | KRC_USES(UNTIL_MS) |
-                          KRC_USES(UNTIL_HWM) | KRC_USES(MAP_TOPIC) | KRC_USES(TOPIC_PREFIX) |
-                          KRC_USES(STORE) | KRC_USES(FORCE) | KRC_USES(TRANSACTIONAL_ID_PREFIX) |
-                          KRC_USES(NO_TRANSACTIONS) | KRC_USES(HISTORY) | KRC_USES(POINT) |
-                          KRC_USES(SELECTION) | KRC_USES(FILTER) | KRC_USES(STAY_CONNECTED) |
-                          KRC_USES(EXCLUDE) | KRC_USES(NO_GROUPS) | KRC_USES(AS_IT_WAS) |
-                          KRC_USES(REPLICATION_FACTOR) | KRC_USES(SAVED_RETENTION) |
-                          KRC_USES(DROP_METADATA) | KRC_USES(STANDBY) | KRC_USES(ALLOW_MEMBERS);
-    KRC_TRY(krc_options_check(r->options, used, "krc_admin_plan_restore", r->error));
+    KRC_TRY(krc_options_check(r->options, "krc_admin_plan_restore", r->error));
     if (r->admin->store != NULL || !krc_admin_has_cluster(r->admin))
         return krc_fail(r->error, KRC_E_STATE,
                         "a restore writes to a cluster: set bootstrap.servers, and do not set "
@@ -397,7 +388,7 @@ static int execute_stage(krc_restore *r, krc_admin *target, const krc_options *o
 int krc_admin_restore(krc_admin *target, krc_restore *restore, const krc_options *options,
                       krc_error *error)
 {
-    KRC_TRY(krc_options_check(options, KRC_USES(PROGRESS) | KRC_USES(FILTER), __func__, error));
+    KRC_TRY(krc_options_check(options, __func__, error));
     if (restore == NULL || restore->admin_id != target->id)
         return krc_fail(error, KRC_E_INVALID, "the restore was not planned with this handle");
     if (restore->sequel == NULL) {

@@ -357,11 +357,7 @@ static void summarise_run(const struct backup_run *run)
 static int check_backup_call(const krc_config *config, const char *archive,
                              const krc_options *options, krc_error *error)
 {
-    KRC_TRY(krc_options_check(options,
-                              KRC_USES(TOPIC) | KRC_USES(EXCLUDE) | KRC_USES(COMPRESS) |
-                                  KRC_USES(KEEP_MS) | KRC_USES(FULL_EVERY_MS) | KRC_USES(JOBS) |
-                                  KRC_USES(FOLLOW) | KRC_USES(JOIN) | KRC_USES(PROGRESS),
-                              "krc_run_backup", error));
+    KRC_TRY(krc_options_check(options, "krc_run_backup", error));
     if (archive == NULL || archive[0] == '\0' || krc_has_prefix(archive, "sqlite:"))
         return krc_fail(
             error, KRC_E_INVALID,

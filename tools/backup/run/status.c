@@ -285,8 +285,7 @@ int krc_check_backup(const krc_config *config, const char *archive, const krc_op
 {
     krc_error why = {0};
     *status = NULL;
-    KRC_TRY(krc_options_check(
-        options, KRC_USES(SELECTION) | KRC_USES(FILTER) | KRC_USES(MAX_AGE_MS), __func__, error));
+    KRC_TRY(krc_options_check(options, __func__, error));
     if (archive == NULL || archive[0] == '\0')
         return krc_fail(error, KRC_E_INVALID, "nothing to check: name an archive");
     struct backup_check c = {calloc(1, sizeof *c.result), config, options, .error = &why};

@@ -273,10 +273,6 @@ static void report_comparisons(const krc_comparison_list *list, krc_findings *fi
 int krc_compare_within(krc_admin *source, krc_admin *target, const krc_options *options,
                        size_t keys_max, krc_comparison_list **list, krc_error *error)
 {
-    const uint64_t used = KRC_USES(MAP_TOPIC) | KRC_USES(TOPIC_PREFIX) |
-                          KRC_USES(IGNORE_TIMESTAMPS) | KRC_USES(IGNORE_HEADER) |
-                          KRC_USES(IGNORE_HEADERS) | KRC_USES(ALLOW_CLEANUP) | KRC_USES(SELECTION) |
-                          KRC_USES(PROGRESS);
     krc_error why = {0};
     struct krc_comparing c = {.admins = {source, target},
                               .options = options,
@@ -284,7 +280,7 @@ int krc_compare_within(krc_admin *source, krc_admin *target, const krc_options *
                                   krc_option_number(options, KRC_OPTION_ALLOW_CLEANUP),
                               .keys_max = keys_max,
                               .error = &why};
-    int rc = krc_options_check(options, used, "krc_admin_compare", &why);
+    int rc = krc_options_check(options, "krc_admin_compare", &why);
     if (rc >= 0 && source == target && krc_admin_has_logs(source)) /* each side needs a consumer */
         rc = krc_admin_open(&c.admins[KRC_COPY], source->config, &why);
     if (rc >= 0)

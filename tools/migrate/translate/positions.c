@@ -116,7 +116,7 @@ int krc_admin_read_offsets(krc_admin *admin, const char *path, const krc_options
 {
     krc_error why = {0};
     *offsets = NULL;
-    KRC_TRY(krc_options_check(options, KRC_USES(GROUP), __func__, error));
+    KRC_TRY(krc_options_check(options, __func__, error));
     if (path == NULL)
         return krc_fail(error, KRC_E_INVALID, "no file to read: it is NULL");
     struct krc_offsets_file in = {.list = krc_committed_list_new(),

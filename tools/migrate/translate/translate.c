@@ -368,9 +368,7 @@ static int translate_documents(struct translating *g, const char *to)
 static int run_translation(krc_translation *t, krc_admin *source, krc_admin *target, const char *to,
                            const krc_options *options, krc_error *error)
 {
-    KRC_TRY(krc_options_check(options,
-                              KRC_SEARCH_OPTIONS | KRC_USES(SELECTION) | KRC_USES(ALLOW_BEYOND_END),
-                              "a translation", error));
+    KRC_TRY(krc_options_check(options, "a translation", error));
     t->was_tried = true;
     t->advice = krc_advice_of(options);
     struct translating g = {
