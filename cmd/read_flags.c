@@ -238,6 +238,7 @@ static int start(const struct cmd_command *self, int argc, char **argv)
 
 static const struct cmd_section sections[] = {
     {"Output", flags, 0},
+    {NULL, cmd_output_flags, offsetof(struct read_options, source)},
     {NULL, cmd_decode_flags, offsetof(struct read_options, source)},
     {CMD_FILTER_TITLE, cmd_filter_flags, offsetof(struct read_options, source.config)},
     {NULL, latest_flags, 0},

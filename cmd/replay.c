@@ -278,7 +278,7 @@ static int set_format(void *target, const struct cmd_flag *flag, const char *typ
     return status;
 }
 
-static const struct cmd_flag flags[] = {
+static const struct cmd_flag target_flags[] = {
     {0, "to", "DIR|sqlite:FILE|s3://...",
      "write to DIR/TOPIC-PARTITION.jsonl, to the table `records` of a SQLite file, or to "
      "s3://BUCKET/PREFIX, which then also contains the replay's state",
@@ -289,10 +289,6 @@ static const struct cmd_flag flags[] = {
      "DIR/TOPIC/. Segments hold whole committed batches, so they stop before a batch that crosses "
      "-c or --until",
      .set = set_format, AT(options.format), .brief = "choose the file format (default jsonl)"},
-    {0, "portable", NULL,
-     "write only types and encodings that Spark, Iceberg, Delta and other engines all read, and "
-     "give columns to JSON that has a schema (--format parquet)",
-     .set = cmd_set_property, AT(source.config), .property = "columns.portable"},
     {'D', NULL, "DELIMITER",
      "write this after each value instead of a newline (--format raw); \\n \\t \\r \\xNN",
      .set = set_delimiter},
@@ -302,15 +298,10 @@ static const struct cmd_flag flags[] = {
      "compress the files at the fastest level, or at the level that you name: gzip:1 to gzip:9, "
      "zstd:1 to zstd:19. Parquet uses zstd by default. lz4 is only for Parquet",
      .set = set_compression, .brief = "compress the files"},
-    {0, "partition-by", "day|hour",
-     "write each record into DIR/TOPIC/dt=YYYY-MM-DD/hour=HH/ of its own timestamp (UTC)",
-     .set = cmd_set_property, AT(source.config), .property = "partition.by",
-     .repeat = CMD_REPEAT_REFUSED},
-    {0, "time-field", "PATH,...",
-     "choose the directory of --partition-by by the first of these fields that has a time, such "
-     "as value.after.sold_at,value.source.ts_ms",
-     .set = cmd_set_property, AT(source.config), .property = "partition.time.field",
-     .repeat = CMD_REPEAT_REFUSED},
+    {0},
+};
+
+static const struct cmd_flag run_flags[] = {
     {0, "rotate", "1GiB|1h",
      "begin a new file when one has N bytes (also KiB, MiB, GiB, TiB, KB, MB, GB, TB), or when "
      "a batch's time enters a later period of this length, such as 15min, 1h or 1d (UTC)",
@@ -478,7 +469,9 @@ static int start(const struct cmd_command *self, int argc, char **argv)
 }
 
 static const struct cmd_section sections[] = {
-    {"Output", flags, 0},
+    {"Output", target_flags, 0},
+    {NULL, cmd_output_flags, offsetof(struct arguments, source)},
+    {NULL, run_flags, 0},
     {NULL, cmd_decode_flags, offsetof(struct arguments, source)},
     {CMD_FILTER_TITLE, cmd_filter_flags, offsetof(struct arguments, source.config)},
     CMD_SOURCE(struct arguments, source),

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/names.h"
-#include "consumer/config/tool_properties.h"
+#include "consumer/config/properties.h"
 #include "consumer/private.h"
 #include "consumer/source/places.h"
 

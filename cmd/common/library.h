@@ -25,6 +25,7 @@
 #include "base/printable.h"
 #include "base/system.h"
 #include "base/uuid.h"
+#include "consumer/config/output_option_list.h"
 #include "consumer/config/property_help.h"
 #include "consumer/subscription.h"
 #include "replay/replay.h"

@@ -439,6 +439,19 @@ const struct cmd_flag cmd_reading_flags[] = {
     {0},
 };
 
+/* A property's texts begin with its name. */
+#define PROPERTY(group, meaning, texts, ...) texts
+#define OUTPUT_FLAG(row, name, value, commands, help, ...)               \
+    {0,                                                                  \
+     name,                                                               \
+     sizeof(value) > 1 ? (value) : NULL,                                 \
+     help,                                                               \
+     CONFIG(row),                                                        \
+     .repeat = sizeof(value) > 1 ? CMD_REPEAT_REFUSED : CMD_REPEAT_SETS, \
+     .only_in = commands},
+
+const struct cmd_flag cmd_output_flags[] = {KRC_OUTPUT_OPTIONS(OUTPUT_FLAG){0}};
+
 const struct cmd_flag cmd_message_format_flags[] = {
     {0, "log-format", "text|json", "print messages as text, or as one JSON object per line",
      .set = set_log_format},

@@ -45,6 +45,7 @@ void cmd_source_free(struct cmd_source *source);
 
 extern const struct cmd_flag cmd_log_flags[], /* where the logs are, and which partitions */
     cmd_reading_flags[],                      /* from where to where, and how */
+    cmd_output_flags[],                       /* what an output contains */
     cmd_message_format_flags[],               /* for commands without cmd_message_flags */
     cmd_message_flags[];                      /* what goes to stderr */
 

@@ -13,4 +13,8 @@ extern const size_t krc_property_count;
  * name is unknown. */
 size_t krc_property_find(const char *name);
 
+/* In libkrc-core, returns KRC_E_UNSUPPORTED if a property that only the tools use differs from its
+ * default. */
+int krc_config_check_tools(const krc_config *config, krc_error *error) KRC_MUST_USE;
+
 #endif

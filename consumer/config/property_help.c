@@ -8,15 +8,11 @@
 #include "consumer/config/properties.h"
 #include "consumer/config/property_list.h"
 
-#define GROUP(name, title) name,
-enum { KRC_PROPERTY_GROUPS(GROUP) GROUP_COUNT };
-#undef GROUP
-
 #define GROUP(name, title) title,
 static const char *const titles[] = {KRC_PROPERTY_GROUPS(GROUP)};
 #undef GROUP
 
-#define PROPERTY(group, meaning, ...) {group, meaning}
+#define PROPERTY(group, meaning, ...) {P_LISTED_IN(group), meaning}
 static const struct {
     int group;
     const char *meaning;
@@ -47,7 +43,7 @@ void krc_list_properties(void (*on_group)(const char *title),
     on_group(titles[P_ESSENTIALS]);
     for (int rank = 1; rank <= (int)krc_property_count; rank++)
         list_group(P_ESSENTIAL(rank), on_property);
-    for (int group = P_ESSENTIALS + 1; group < GROUP_COUNT; group++) {
+    for (int group = P_ESSENTIALS + 1; group < P_GROUP_COUNT; group++) {
         on_group(titles[group]);
         list_group(group, on_property);
     }

@@ -7,6 +7,7 @@
 #ifndef KRC_CONSUMER_CONFIG_PROPERTY_LIST_H
 #define KRC_CONSUMER_CONFIG_PROPERTY_LIST_H
 
+#include "consumer/config/output_option_list.h"
 #include "consumer/config/property_rows.h"
 #include "kafka/security/sasl_settings.h"
 
@@ -35,24 +36,37 @@ enum {
     X(P_BUCKETS, "S3 buckets") \
     X(P_INTERNAL, "Properties that krc sets itself")
 
+#define P_GROUP_CONSTANT(name, title) name,
+enum { KRC_PROPERTY_GROUPS(P_GROUP_CONSTANT) P_GROUP_COUNT };
+
 /* The essentials are listed by rank, and the other groups in the order of the table. */
 #define P_ESSENTIAL(rank) (-(rank))
+
+/* Only the tools use the properties of three groups, and those whose group is P_TOOLS(GROUP).
+ * libkrc-core refuses them. */
+#define P_TOOLS(group) ((group) + P_GROUP_COUNT)
+#define P_IS_FOR_TOOLS(group) \
+    ((group) >= P_GROUP_COUNT || (group) == P_REGISTRY || (group) == P_REPLAYS || \
+     (group) == P_BUCKETS)
+#define P_LISTED_IN(group) ((group) >= P_GROUP_COUNT ? (group) - P_GROUP_COUNT : (group))
+
+#define P_OF_OPTION(property, ...) property,
 
 #define KRC_PROPERTIES \
     P_FLAG(P_READING, "allow.auto.create.topics", "false", auto_create_topics, \
         "Lets the brokers create a requested topic that does not exist. Kafka's clients allow " \
         "that by default; krc does not, so that a misspelled name creates nothing."), \
-    P_NUMBER(P_ARCHIVES, "archive.history", "number", "0", krc_value_number, archive_history, 0, \
-        INT32_MAX, \
+    P_NUMBER(P_TOOLS(P_ARCHIVES), "archive.history", "number", "0", krc_value_number, \
+        archive_history, 0, INT32_MAX, \
         "The history to read from an archive whose topic was recreated or truncated. 0 selects " \
         "the first history that has not expired; if a later one has records, the run is " \
         "incomplete."), \
-    P_NUMBER(P_INTERNAL, "archive.start.ms", "milliseconds", "0", krc_value_number, \
+    P_NUMBER(P_TOOLS(P_INTERNAL), "archive.start.ms", "milliseconds", "0", krc_value_number, \
         archive_start_ms, -1, INT64_MAX, \
         "Looks up a bucket's files from this timestamp on immediately; with -1, files are " \
         "looked up when they are read. Above 0, expired offsets do not count as lost. The " \
         "command sets it."), \
-    P_KEPT(P_ARCHIVES, "archive.store.file", "path", "", \
+    P_KEPT(P_TOOLS(P_ARCHIVES), "archive.store.file", "path", "", \
         "The offset store of the first archive in log.dirs, if its replay kept the store " \
         "outside the archive."), \
     P_FLAG(P_DECODING, "arrow.strict", "true", is_arrow_strict, \
@@ -139,10 +153,7 @@ enum {
     P_FLAG(P_REPLAYS, "replay.new.schema", "false", accepts_new_schema, \
         "Lets a run continue although a schema file has changed, or the registry now has another " \
         "schema for a stored id, which is then replaced (--new-schema)."), \
-    P_FLAG(P_DECODING, "columns.portable", "false", portable_columns, \
-        "Restricts Parquet and Arrow to the types and encodings that all query engines read, " \
-        "and gives columns to JSON that has a schema (--portable)."), \
-    P_FLAG(P_DECODING, "columns.read.ahead", "true", reads_columns_ahead, \
+    P_FLAG(P_TOOLS(P_DECODING), "columns.read.ahead", "true", reads_columns_ahead, \
         "If the columns of a new Parquet archive depend on the schemas that its records use, " \
         "krc reads all existing records once before it writes the first file."), \
     P_BYTES(P_REPLAYS, "commit.interval.bytes", "4194304", commit_interval_bytes, 1, INT64_MAX, \
@@ -170,7 +181,7 @@ enum {
     P_MS(P_NETWORK, "connections.max.idle.ms", "540000", idle_close_ms, -1, INT64_MAX, \
         "krc closes a connection that has been idle for this long, but for at least a second. " \
         "With -1, idle connections stay open."), \
-    P_FLAG(P_DECODING, "decode.connect.types", "false", connect_types, \
+    P_FLAG(P_TOOLS(P_DECODING), "decode.connect.types", "false", connect_types, \
         "Decodes the decimals, dates and times of Kafka Connect and Debezium like Avro's " \
         "logical types."), \
     P_CHOICE(P_REPLAYS, "save.schemas", "false, true, auto", "false", krc_value_choice, \
@@ -178,7 +189,7 @@ enum {
         "Makes a replay to segments also save the schemas that its records refer to. With auto " \
         "(--registry), a failure of the registry is only a warning as long as the archive " \
         "contains no schemas."), \
-    P_CHOICE(P_DECODING, "decode.frame", \
+    P_CHOICE(P_TOOLS(P_DECODING), "decode.frame", \
         "confluent, prefix, apicurio-global-8, apicurio-global-4, " \
         "apicurio-content-8, apicurio-content-4", "confluent", krc_value_choice, decode_frame, \
         "confluent prefix apicurio-global-8 apicurio-global-4 apicurio-content-8 " \
@@ -186,9 +197,9 @@ enum {
         "Where a record carries its schema id. The value prefix is like confluent, but ignores " \
         "headers. With the Apicurio values, the id is in Apicurio's headers, or else it is a " \
         "global id or content id of 8 or 4 bytes."), \
-    P_KEPT(P_DECODING, "decode.key", "as decode.value", "bytes", \
+    P_KEPT(P_TOOLS(P_DECODING), "decode.key", "as decode.value", "bytes", \
         "How keys are decoded; see decode.value."), \
-    P_KEPT(P_DECODING, "decode.value", \
+    P_KEPT(P_TOOLS(P_DECODING), "decode.value", \
         "bytes, avro, avro:FILE, avro:FILE:ID,ID, bare-avro:FILE, json, json:FILE, protobuf, " \
         "protobuf:registry, protobuf:FILE, bare-protobuf:FILE:MESSAGE, string, uuid, letters for " \
         "numbers", "bytes", \
@@ -316,13 +327,7 @@ enum {
         krc_value_assignors, \
         "With group.protocol=classic, the assignors in order of preference, separated by " \
         "commas. All members must have at least one in common. Kafka's class names also work."), \
-    P_CHOICE(P_REPLAYS, "partition.by", "none, day, hour", "none", krc_value_choice, \
-        partition_by, "none day hour", \
-        "Makes a replay write each record into a directory for the day or hour of its " \
-        "timestamp (--partition-by)."), \
-    P_KEPT(P_REPLAYS, "partition.time.field", "PATH,...", "", \
-        "With partition.by, the fields whose time chooses a record's directory, in place of the " \
-        "record's timestamp (--time-field). The first one with a time decides."), \
+    KRC_OUTPUT_OPTIONS(P_OF_OPTION) \
     P_FLAG(P_GROUPS, "rebalance.sets", "false", reports_sets, \
         "Gives a member one event per set of assigned, revoked or lost partitions, instead of " \
         "one event per partition."), \
@@ -337,10 +342,10 @@ enum {
         "The maximum delay before krc reconnects to a broker."), \
     P_MS(P_NETWORK, "reconnect.backoff.ms", "50", reconnect_backoff_ms, 0, INT64_MAX, \
         "The initial delay before krc reconnects to a broker. It doubles with each failure."), \
-    P_KEPT(P_READING, "record.filter", "key=K&header=N=V&grep=T&where=PATH=T", "", \
+    P_KEPT(P_TOOLS(P_READING), "record.filter", "key=K&header=N=V&grep=T&where=PATH=T", "", \
         "Selects the records that krc read and replays output (--key, --header, --grep, " \
         "--where). %XX stands for any byte. krc_next still returns all records."), \
-    P_FLAG(P_READING, "record.filter.check.paths", "true", checks_filter_paths, \
+    P_FLAG(P_TOOLS(P_READING), "record.filter.check.paths", "true", checks_filter_paths, \
         "Takes a path of --where that no record has for a misspelling, and refuses a new " \
         "output. Set it to false for a field that only future records will have."), \
     P_MS(P_NETWORK, "request.timeout.ms", "30000", request_timeout_ms, 0, INT32_MAX, \

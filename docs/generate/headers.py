@@ -176,9 +176,9 @@ def members_of(cursor: Cursor) -> Iterator[Cursor]:
 
 def link_targets(headers: list[Header]) -> dict[str, str]:
     """The page and the anchor of each name, relative to docs/reference/."""
-    table = Path("consumer/config/property_list.h").read_text()
+    table = "".join(path.read_text() for path in Path("consumer/config").glob("*_list.h"))
     found = {f'"{name}"': f"properties.md#{anchor(name)}"
-             for name in re.findall(r'(?m)^    P_\w+\(P_[\w()]+, "([^"]+)"', table)}
+             for name in re.findall(r'\bP_\w+\(P_[\w()]+, "([^"]+)"', table)}
     for header in headers:
         for subject in header.subjects:
             for entry in subject.entries:

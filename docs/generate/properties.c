@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "consumer/config/output_option_list.h"
 #include "consumer/config/property_help.h"
 
 static const char introduction[] =
@@ -63,6 +64,22 @@ static void put_word(const char *word, int len)
            word + to);
 }
 
+/* A property's texts begin with its name. */
+#define PROPERTY(group, meaning, texts, ...) texts
+#define OPTION(property, flag, value, commands, help, is_remembered, ...) {property, is_remembered},
+
+static bool is_remembered(const char *name)
+{
+    static const struct {
+        const char *name;
+        bool is_remembered;
+    } options[] = {KRC_OUTPUT_OPTIONS(OPTION)};
+    for (size_t i = 0; i < sizeof options / sizeof *options; i++)
+        if (strcmp(options[i].name, name) == 0)
+            return options[i].is_remembered;
+    return false;
+}
+
 static void put_property(const struct krc_property *property)
 {
     printf("\n### %s\n\n", property->name);
@@ -74,7 +91,7 @@ static void put_property(const struct krc_property *property)
         len = text[0] == ' ' ? 1 : strcspn(text, " ");
         put_word(text, (int)len);
     }
-    putchar('\n');
+    puts(is_remembered(property->name) ? " An output [remembers it](store.md#settings)." : "");
 }
 
 int main(void)

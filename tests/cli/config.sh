@@ -118,5 +118,5 @@ run 0 read -X list
 same '-X list has what is documented' "$(sed -n 's/^### //p' docs/reference/properties.md)" \
     "$(sed -n 's/^\([a-z.0-9]*\) = .*/\1/p' "$dir/out")"
 same '-X list begins with the essentials' '# Essentials bootstrap.servers = ' "$(head -n 2 "$dir/out" | paste -s -d ' ')"
-same '-X list has each row of the table once' "$(grep -c '^    P_[A-Z_]*(P_' consumer/config/property_list.h)" \
+same '-X list has each row of the table once' "$(cat consumer/config/*_list.h | grep -c '^    [X(]*P_[A-Z_]*(P_')" \
     "$(sed -n 's/^\([a-z.0-9]*\) = .*/\1/p' "$dir/out" | sort -u | grep -c .)"

@@ -330,6 +330,10 @@ refused 'rotation "none"' '1024, 6h' --rotate --rotate 6h --rotate 1KiB
 refused 'isolation.level "read_committed"' read_uncommitted --isolation-level \
     --isolation-level read_uncommitted
 refused 'encoding "text"' base64 --encoding --encoding base64
+refused 'partition.by "none"' day --partition-by -X partition.by=DAY
+refused 'partition.time.field "none"' value.at --time-field --partition-by day --time-field value.at
+expect 2 '' "krc: replay: --portable (columns.portable) is only for Parquet: add --format parquet$more" \
+    replay -q -d "$LOGS" -t trimmed --to "$to" --portable
 echo 4711 >"$to/krc.lock"
 flock "$to/krc.lock" "$KRC" replay -d "$LOGS" --to "$to" 2>"$dir/err"
 same 'exit status of a busy target' 1 $?

@@ -18,7 +18,6 @@
 #include "output/file_guard.h"
 #include "output/policy.h"
 #include "output/rotation.h"
-#include "output/time_field.h"
 #include "store_tables/files.h"
 #include "store_tables/filtered.h"
 #include "store_tables/snapshot.h"
@@ -269,6 +268,7 @@ void krc_output_close(struct krc_output *out, bool discards)
     krc_selection_free(out->selection);
     krc_time_field_report(out->time_field, false);
     krc_time_field_free(out->time_field);
+    krc_strbuf_free(&out->changes);
     free(out->guard);
     if (removes)
         remove_store(out);

@@ -4,10 +4,12 @@
 #ifndef KRC_OUTPUT_OUTPUT_H
 #define KRC_OUTPUT_OUTPUT_H
 
+#include "base/strbuf.h"
 #include "consumer/cluster_check.h"
 #include "output/journal/journals.h"
 #include "output/selection.h"
 #include "output/sink.h"
+#include "output/time_field.h"
 
 struct krc_output_compression {
     const char *name, *extension;
@@ -50,15 +52,14 @@ struct krc_output {
     /* The decoder of keys and values, or NULL if they are not decoded. */
     struct krc_field_decoder *decoder;
     bool has_avro_file; /* see output/first_schemas.c */
-    /* The setting "decode" if replay.new.schema lets it replace the stored one; otherwise "". */
-    char new_decode[256];
     /* The record filter, or NULL to write all records. */
     struct krc_selection *selection;
     /* The field that chooses a record's directory, or NULL if the record's timestamp does. */
     struct krc_time_field *time_field;
-    bool adds_time_paths; /* to those that the output has stored */
-    const char *path;     /* `to` without "sqlite:" */
-    char store[4200];     /* the store's file */
+    /* The settings that this run may replace: each name and each value, followed by a NUL. */
+    struct krc_strbuf changes;
+    const char *path; /* `to` without "sqlite:" */
+    char store[4200]; /* the store's file */
     struct krc_store *db;
     bool is_store_new;
     /* A note that the output's format was upgraded, or "".  It stays set even if opening fails
@@ -106,6 +107,10 @@ void krc_output_close(struct krc_output *out, bool discards);
 int krc_output_recover(const struct krc_output *out, const struct krc_topic_partition *only,
                        krc_error *error) KRC_MUST_USE;
 
+/* output/settings.c: refuses, with KRC_E_INVALID, an option that the format cannot use. */
+int krc_output_check_options(const struct krc_format *format, const krc_config *config,
+                             krc_error *error) KRC_MUST_USE;
+
 /* output/settings.c: stores the settings of a new output, or compares them with this run's. */
 int krc_output_check_settings(struct krc_output *out, const struct krc_cluster_here *here,
                               krc_error *error) KRC_MUST_USE;
@@ -118,7 +123,7 @@ int krc_output_check_range(const struct krc_output *out, enum krc_start_kind sta
 /* output/path_check.c: refuses, with KRC_E_INVALID, paths that the source's records do not have. */
 int krc_output_check_paths(const struct krc_output *out, krc_error *error) KRC_MUST_USE;
 
-/* Stores `new_decode` and added paths.  Call it when nothing can refuse the run any more. */
+/* Stores `changes`.  Call it when nothing can refuse the run any more. */
 int krc_output_accept_changes(struct krc_output *out, krc_error *error) KRC_MUST_USE;
 
 /* Transfers the store from `single_group`, the group of an earlier single replay, to this run's

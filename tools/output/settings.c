@@ -4,25 +4,107 @@
  */
 #include <stdio.h>
 
+#include "base/arena.h"
+#include "consumer/config/output_option_list.h"
+#include "consumer/config/properties.h"
 #include "consumer/source/history.h"
 #include "output/layout_notes.h"
 #include "output/output.h"
 #include "output/policy.h"
-#include "output/time_field.h"
 #include "store_tables/rename_group.h"
 #include "store_tables/sinks.h"
 
-struct setting {
-    const char *name, *advice, *value;
-    const char *once; /* the value for outputs that are older than the setting */
+/* ---- Options --------------------------------------------------------------------------------- */
+
+/* A row of KRC_OUTPUT_OPTIONS. */
+struct output_option {
+    const char *name, *flag;
+    bool is_remembered;
+    /* The names of the formats that can use the option, as "jsonl parquet", and the end of the
+     * message with which the others refuse it.  NULL: all formats can. */
+    const char *formats, *refusal;
+    /*
+     * If the option is set, its mark and its value are added to this setting, which all releases
+     * compare.  So a release that does not know the option refuses the output.  Such an option is
+     * stored only if it is set.  Only replays read the setting "delimiter", so a mark there does not
+     * change how an archive is read.
+     */
+    const char *repeated_in, *mark;
+    /* Returns 1 if a run's value may replace the stored one, which is "none" for an option that was
+     * not set, and otherwise 0.  NULL: the value never changes. */
+    int (*may_replace)(const char *now, const char *then, krc_error *error);
 };
 
-/* Only an output that has a time field stores this setting. */
-static const char time_setting[] = "partition.time.field";
+/* A property's texts begin with its name. */
+#define PROPERTY(group, meaning, texts, ...) texts
+#define OPTION(property, flag, value, commands, help, ...) \
+    {property, "--" flag, .is_remembered = __VA_ARGS__},
+static const struct output_option output_options[] = {KRC_OUTPUT_OPTIONS(OPTION)};
+#undef OPTION
+#undef PROPERTY
 
-/* "1024", "24h", "15m", "1024, 1h", "none", "1h by value.time".  Releases before 1.0 ignore the setting of
- * the time field, but refuse another rotation.  They can still read the output, because
- * "partition.by" tells them the names of its files. */
+enum { OUTPUT_OPTION_COUNT = sizeof output_options / sizeof *output_options };
+
+static const char *default_of_option(const struct output_option *option)
+{
+    return krc_row_text(&krc_property_table[krc_property_find(option->name)], KRC_ROW_DEFAULT);
+}
+
+/* A choice is returned in the table's spelling, because it may have been given in any case. */
+static struct krc_bytes value_of_option(const struct output_option *option,
+                                        const krc_config *config)
+{
+    const struct krc_property_row *row = &krc_property_table[krc_property_find(option->name)];
+    const char *word = krc_row_text(row, KRC_ROW_CHOICES);
+    if (*word == '\0')
+        return krc_bytes_of(krc_config_text(config, option->name));
+    for (int64_t i = *(const int64_t *)((const char *)config + row->field); i > 0; i--)
+        word += strcspn(word, " ") + 1;
+    return (struct krc_bytes){(const uint8_t *)word, strcspn(word, " ")};
+}
+
+static bool is_option_set(const struct output_option *option, const krc_config *config)
+{
+    return !krc_bytes_are(value_of_option(option, config), default_of_option(option));
+}
+
+static bool suits_format(const struct output_option *option, const struct krc_format *format)
+{
+    return option->formats == NULL || strstr(option->formats, format->name) != NULL;
+}
+
+static bool is_repeated_in(const struct output_option *option, const char *setting)
+{
+    return option->repeated_in != NULL && strcmp(option->repeated_in, setting) == 0;
+}
+
+int krc_output_check_options(const struct krc_format *format, const krc_config *config,
+                             krc_error *error)
+{
+    for (const struct output_option *o = output_options; o < output_options + OUTPUT_OPTION_COUNT;
+         o++)
+        if (!suits_format(o, format) && is_option_set(o, config))
+            return krc_fail(error, KRC_E_INVALID, "%s (%s) %s", o->flag, o->name, o->refusal);
+    return KRC_OK;
+}
+
+/* ---- The settings of a run ------------------------------------------------------------------- */
+
+struct setting {
+    const char *name, *advice, *value;
+    const char *once;                   /* the value for outputs that do not have the setting */
+    const struct output_option *option; /* NULL unless the setting is a row of that table */
+    size_t own_len;                     /* of the value, without the options that it repeats */
+};
+
+/* The list ends with an empty entry. */
+struct setting_list {
+    struct setting *all;
+    size_t count;
+    struct krc_arena arena;
+};
+
+/* "1024", "24h", "15m", "1024, 1h" or "none". */
 static void describe_rotation(const struct krc_output *out, char *text, size_t size)
 {
     enum { MINUTE_MS = 60 * 1000, HOUR_MS = 60 * MINUTE_MS };
@@ -36,10 +118,46 @@ static void describe_rotation(const struct krc_output *out, char *text, size_t s
         snprintf(text + len, size - len, "%lldh", ms / HOUR_MS);
     else if (len == 0)
         snprintf(text, size, "none");
-    len = strlen(text);
-    if (out->time_field != NULL)
-        snprintf(text + len, size - len, " by %s", krc_time_field_text(out->time_field));
 }
+
+static int list_option(struct setting_list *list, const struct krc_output *out,
+                       const struct output_option *option, krc_error *error)
+{
+    if (!option->is_remembered || !suits_format(option, out->kind.format))
+        return KRC_OK;
+    struct krc_bytes value = value_of_option(option, out->config);
+    const char *unset = default_of_option(option);
+    struct setting *setting = &list->all[list->count++];
+    *setting = (struct setting){option->name, option->flag, "none",
+                                .once = *unset != '\0' ? unset : "none", .option = option};
+    if (value.len > 0 && (setting->value = krc_arena_text(&list->arena, value)) == NULL)
+        return krc_fail_nomem(error, value.len);
+    return KRC_OK;
+}
+
+/*
+ * Lists a setting after the options that it repeats, so that a refusal names the option.  The marks
+ * of newer options come first, because a release ignores what follows a mark that it knows.
+ */
+static int list_setting(struct setting_list *list, const struct krc_output *out,
+                        struct setting setting, krc_error *error)
+{
+    setting.own_len = strlen(setting.value);
+    for (size_t i = OUTPUT_OPTION_COUNT; i-- > 0;) {
+        const struct output_option *option = &output_options[i];
+        if (!is_repeated_in(option, setting.name))
+            continue;
+        KRC_TRY(list_option(list, out, option, error));
+        struct krc_bytes value = value_of_option(option, out->config);
+        if (is_option_set(option, out->config))
+            KRC_TRY(krc_arena_format(&list->arena, &setting.value, error, "%s%s%.*s", setting.value,
+                                     option->mark, (int)value.len, (const char *)value.data));
+    }
+    list->all[list->count++] = setting;
+    return KRC_OK;
+}
+
+/* ---- Comparing and storing ------------------------------------------------------------------- */
 
 static int refuse_other(const struct krc_output *out, const struct setting *now, const char *then,
                         const char *more, krc_error *error)
@@ -105,48 +223,61 @@ int krc_output_become_group(struct krc_output *out, krc_error *error)
                                  : KRC_OK;
 }
 
-static int change_schema(struct krc_output *out, const struct setting *now, const char *then,
-                         krc_error *error)
+/* Notes that the run's value replaces the stored one. */
+static int plan_change(struct krc_output *out, const struct setting *now, krc_error *error)
 {
-    if (!out->config->accepts_new_schema)
-        return krc_fail(error, KRC_E_MISMATCH,
-                        "%s was started with decode \"%.255s\", and this run has \"%.255s\": a "
-                        "schema file has changed; to continue with the new schema, add "
-                        "--new-schema (replay.new.schema) once",
-                        out->path, then, now->value);
-    snprintf(out->new_decode, sizeof out->new_decode, "%s", now->value);
-    return KRC_OK;
-}
-
-static int change_setting(struct krc_output *out, const char *name, const char *value,
-                          krc_error *error)
-{
-    if (out->journals != NULL)
-        return krc_journals_change_setting(out->journals, name, value, error);
-    KRC_TRY(krc_store_begin(out->db, error));
-    return krc_store_end(out->db, krc_store_set_setting(out->db, name, value, error), error);
+    krc_build_bytes(&out->changes, now->name, strlen(now->name) + 1);
+    krc_build_bytes(&out->changes, now->value, strlen(now->value) + 1);
+    return krc_strbuf_check(&out->changes, error);
 }
 
 int krc_output_accept_changes(struct krc_output *out, krc_error *error)
 {
-    if (out->adds_time_paths)
-        KRC_TRY(change_setting(out, time_setting, krc_time_field_text(out->time_field), error));
-    if (out->new_decode[0] == '\0')
-        return KRC_OK;
-    KRC_TRY(change_setting(out, "decode", out->new_decode, error));
-    return out->kind.format->has_columns ? krc_note_new_schema_file(out, error) : KRC_OK;
+    const char *name = krc_built(&out->changes), *end = name + out->changes.buffer.len;
+    for (const char *value; name < end; name = value + strlen(value) + 1) {
+        value = name + strlen(name) + 1;
+        if (out->journals != NULL) {
+            KRC_TRY(krc_journals_change_setting(out->journals, name, value, error));
+        } else {
+            KRC_TRY(krc_store_begin(out->db, error));
+            KRC_TRY(
+                krc_store_end(out->db, krc_store_set_setting(out->db, name, value, error), error));
+        }
+        if (strcmp(name, "decode") == 0 && out->kind.format->has_columns)
+            KRC_TRY(krc_note_new_schema_file(out, error));
+    }
+    return KRC_OK;
 }
 
-/* A rotation keeps naming the first time field. */
-static bool is_same_but_for_paths(struct krc_output *out, const struct setting *now,
-                                  const char *then)
+static int change_schema(struct krc_output *out, const struct setting *now, const char *then,
+                         krc_error *error)
 {
-    if (out->time_field == NULL)
+    if (out->config->accepts_new_schema)
+        return plan_change(out, now, error);
+    return krc_fail(error, KRC_E_MISMATCH,
+                    "%s was started with decode \"%.255s\", and this run has \"%.255s\": a "
+                    "schema file has changed; to continue with the new schema, add "
+                    "--new-schema (replay.new.schema) once",
+                    out->path, then, now->value);
+}
+
+/* Returns whether a setting differs only in the options that it repeats, which have already been
+ * compared.  It keeps their first values, unless it lacks the mark of one of them. */
+static bool is_same_but_for_options(const struct krc_output *out, const struct setting *now,
+                                    const char *then, bool *lacks_mark)
+{
+    if (now->option != NULL || strncmp(then, now->value, now->own_len) != 0)
         return false;
-    if (now->name == time_setting)
-        return out->adds_time_paths = krc_time_field_extends(out->time_field, then);
-    const char *by = strcmp(now->name, "rotation") == 0 ? strstr(now->value, " by ") : NULL;
-    return by != NULL && strncmp(then, now->value, (size_t)(by - now->value) + strlen(" by ")) == 0;
+    const char *marks = then + now->own_len;
+    bool is_known = *marks == '\0';
+    for (size_t i = 0; i < OUTPUT_OPTION_COUNT; i++) {
+        const struct output_option *option = &output_options[i];
+        if (is_repeated_in(option, now->name) && is_option_set(option, out->config)) {
+            is_known |= krc_has_prefix(marks, option->mark);
+            *lacks_mark |= strstr(marks, option->mark) == NULL;
+        }
+    }
+    return is_known;
 }
 
 static int compare(struct krc_output *out, const struct setting *now,
@@ -157,8 +288,16 @@ static int compare(struct krc_output *out, const struct setting *now,
     if (strcmp(assumed, now->name) == 0) /* by a repair, after the settings were lost */
         return KRC_OK;
     KRC_TRY(krc_store_get_setting(out->db, now->name, &then, error));
-    if (strcmp(then, now->value) == 0 || is_same_but_for_paths(out, now, then))
+    if (strcmp(then, now->value) == 0)
         return KRC_OK;
+    bool lacks_mark = false;
+    if (is_same_but_for_options(out, now, then, &lacks_mark))
+        return lacks_mark ? plan_change(out, now, error) : KRC_OK;
+    if (now->option != NULL) {
+        int may_replace = KRC_OPTIONAL(now->option->may_replace, now->value, then, error);
+        if (may_replace != 0)
+            return may_replace < 0 ? may_replace : plan_change(out, now, error);
+    }
     if (strcmp(now->name, "decode") == 0 && krc_differ_only_in_schemas(then, now->value))
         return change_schema(out, now, then, error);
     bool is_cluster = strcmp(now->name, KRC_CLUSTER_SETTING) == 0;
@@ -181,7 +320,8 @@ static int store(const struct krc_output *out, const struct setting *settings, k
         return krc_fail(error, KRC_E_MISMATCH,
                         "%s has offsets that no replay committed: use another store", out->store);
     for (; settings->name != NULL; settings++)
-        if (settings->name != time_setting || out->time_field != NULL)
+        if (settings->option == NULL || settings->option->repeated_in == NULL ||
+            is_option_set(settings->option, out->config))
             KRC_TRY(krc_store_set_setting(out->db, settings->name, settings->value, error));
     return krc_policy_of(out->config)->marks_as_backup
                ? krc_store_set_setting(out->db, "backup", "yes", error)
@@ -223,12 +363,11 @@ static int adopt_isolation(struct krc_output *out, krc_error *error)
 int krc_output_check_settings(struct krc_output *out, const struct krc_cluster_here *here,
                               krc_error *error)
 {
-    static const char *const periods[] = {"none", "day", "hour"};
     const krc_replay_options *o = &out->options;
     KRC_TRY(adopt_isolation(out, error));
     const char *isolation = out->config->read_uncommitted ? "read_uncommitted" : "read_committed";
     const char *begun = "";
-    char rotation[64 + KRC_TIME_FIELD_MAX], delimiter[80] = "", group[256], decode[256];
+    char rotation[64], delimiter[80] = "", group[256], decode[256];
     describe_rotation(out, rotation, sizeof rotation);
     for (size_t i = 0; i < o->delimiter.len; i++)
         snprintf(delimiter + 2 * i, 3, "%02x", o->delimiter.data[i]);
@@ -236,23 +375,32 @@ int krc_output_check_settings(struct krc_output *out, const struct krc_cluster_h
     KRC_TRY(krc_store_get_setting(out->db, "decode", &begun, error));
     krc_field_decoder_continue(out->decoder, begun);
     krc_field_decoder_describe(out->decoder, decode, sizeof decode);
-    const struct setting settings[] = {
-        {"format", "--format", out->kind.format->name, ""},
-        {"compression", "--compress", out->kind.compression->name, ""},
-        {time_setting, "--time-field", krc_time_field_text(out->time_field), "none"},
-        {"rotation", "--rotate", rotation, ""},
-        {"isolation.level", "--isolation-level", isolation, ""},
-        {"encoding", "--encoding", o->base64 ? "base64" : "text", ""},
-        {"delimiter", "-D", delimiter, ""},
-        {"group.id", "--group", group, ""},
-        {KRC_CLUSTER_SETTING, "the source", out->cluster_id, ""},
-        {"join", "--join", o->join ? "yes" : "no", "no"},
-        {"decode", "--decode", decode, "none"},
-        {"partition.by", "--partition-by", periods[out->config->partition_by], "none"},
+    /* These settings come from krc_replay_options, or from several properties.  A new one is a row
+     * of KRC_OUTPUT_OPTIONS instead. */
+    const struct setting computed[] = {
+        {"format", "--format", out->kind.format->name, .once = ""},
+        {"compression", "--compress", out->kind.compression->name, .once = ""},
+        {"rotation", "--rotate", rotation, .once = ""},
+        {"isolation.level", "--isolation-level", isolation, .once = ""},
+        {"encoding", "--encoding", o->base64 ? "base64" : "text", .once = ""},
+        {"delimiter", "-D", delimiter, .once = ""},
+        {"group.id", "--group", group, .once = ""},
+        {KRC_CLUSTER_SETTING, "the source", out->cluster_id, .once = ""},
+        {"join", "--join", o->join ? "yes" : "no", .once = "no"},
+        {"decode", "--decode", decode, .once = "none"},
         {"filter", "--key, --header, --grep and --where", krc_selection_text(out->selection),
-         "none"},
-        {out->kind.format->has_columns ? "columns.portable" : NULL, "--portable",
-         out->config->portable_columns ? "true" : "false", "false"},
-        {0}};
-    return store_or_compare(out, settings, here, error);
+         .once = "none"},
+    };
+    struct setting all[sizeof computed / sizeof *computed + OUTPUT_OPTION_COUNT + 1] = {};
+    struct setting_list list = {.all = all};
+    int rc = KRC_OK;
+    for (size_t i = 0; rc == KRC_OK && i < sizeof computed / sizeof *computed; i++)
+        rc = list_setting(&list, out, computed[i], error);
+    for (size_t i = 0; rc == KRC_OK && i < OUTPUT_OPTION_COUNT; i++)
+        if (output_options[i].repeated_in == NULL)
+            rc = list_option(&list, out, &output_options[i], error);
+    if (rc == KRC_OK)
+        rc = store_or_compare(out, all, here, error);
+    krc_arena_free(&list.arena);
+    return rc;
 }

@@ -15,6 +15,8 @@
 
 #define FLAG "--time-field (partition.time.field)"
 
+enum { TIME_PATHS_MAX = 200 }; /* the length of all paths */
+
 /* What a record's time is.  The last three are counted. */
 enum outcome { FOUND, OWN_TIME, FALLBACK, NO_FIELD, NO_TIME, OUTCOMES };
 
@@ -57,9 +59,9 @@ int krc_time_field_new(struct krc_time_field **field, const krc_config *config, 
     if (config->partition_by == KRC_BY_NOTHING)
         return krc_fail(error, KRC_E_INVALID,
                         FLAG " chooses a record's directory: add --partition-by day or hour");
-    if (strlen(text) > KRC_TIME_FIELD_MAX)
+    if (strlen(text) > TIME_PATHS_MAX)
         return krc_fail(error, KRC_E_INVALID, FLAG " is too long: use at most %d bytes",
-                        KRC_TIME_FIELD_MAX);
+                        TIME_PATHS_MAX);
     struct krc_time_field *f = *field = calloc(1, sizeof *f);
     if (f == NULL)
         return krc_fail_nomem(error, sizeof *f);
@@ -82,7 +84,7 @@ void krc_time_field_free(struct krc_time_field *field)
 
 const char *krc_time_field_text(const struct krc_time_field *field)
 {
-    return field != NULL ? field->text : "none";
+    return field->text;
 }
 
 const struct krc_paths *krc_time_field_paths(const struct krc_time_field *field)
@@ -90,19 +92,19 @@ const struct krc_paths *krc_time_field_paths(const struct krc_time_field *field)
     return &field->paths;
 }
 
-/* Equal paths share an index, so the earlier paths are parsed into a copy of the present ones. */
-bool krc_time_field_extends(const struct krc_time_field *field, const char *earlier)
+/* Equal paths share an index, so the earlier paths are parsed into the list of the present ones. */
+int krc_time_field_extends(const char *now, const char *earlier, krc_error *error)
 {
-    struct krc_paths both = field->paths;
+    struct krc_paths both = {0};
     uint8_t indexes[KRC_PATHS_MAX];
-    krc_error ignored;
-    both.arena = (struct krc_arena){0};
-    int count = krc_paths_take_list(&both, earlier, FLAG, indexes, &ignored);
-    bool extends = count > 0 && both.count == field->paths.count;
+    krc_error why;
+    int rc = parse(&both, now, &why), present = both.count;
+    int count = rc < 0 ? rc : krc_paths_take_list(&both, earlier, FLAG, indexes, &why);
+    bool extends = count > 0 && both.count == present;
     for (int i = 1; i < count; i++)
         extends &= indexes[i - 1] <= indexes[i];
     krc_paths_free(&both);
-    return extends;
+    return count == KRC_E_NOMEM ? krc_fail(error, count, "%s", why.message) : extends;
 }
 
 /* ---- Records --------------------------------------------------------------------------------- */

@@ -10,20 +10,18 @@
 
 struct krc_time_field;
 
-enum { KRC_TIME_FIELD_MAX = 200 }; /* the length of all paths */
-
 /* Parses the property.  `*field` is NULL if the property is not set.  Free it even after an error. */
 int krc_time_field_new(struct krc_time_field **field, const krc_config *config,
                        krc_error *error) KRC_MUST_USE;
 void krc_time_field_free(struct krc_time_field *field);
 
-/* Returns the property's text, or "none" for NULL. */
+/* Returns the property's text. */
 const char *krc_time_field_text(const struct krc_time_field *field);
 
 const struct krc_paths *krc_time_field_paths(const struct krc_time_field *field);
 
-/* Returns whether the field has all paths of an earlier text, in their order. */
-bool krc_time_field_extends(const struct krc_time_field *field, const char *earlier);
+/* Returns 1 if the text `now` has all paths of an earlier text, in their order, and otherwise 0. */
+int krc_time_field_extends(const char *now, const char *earlier, krc_error *error) KRC_MUST_USE;
 
 /*
  * Sets the time of each record, or -1 if it has no time.  With `is_repeated`, the records were read

@@ -154,8 +154,6 @@ static int check_options(const struct krc_replay_run *run, krc_error *error)
          "--new-history"},
         {options->compression == KRC_REPLAY_LZ4 && !kind.format->compresses,
          "lz4 is only for Parquet: use gzip or zstd"},
-        {config->portable_columns && !kind.format->has_columns,
-         "--portable (columns.portable) is only for Parquet: add --format parquet"},
         {level < 0 || level > kind.compression->highest_level,
          "the compression level is out of range: use 1 to 9 with gzip, or 1 to 19 with zstd"},
         {config->saves_schemas && !kind.format->whole_batches,
@@ -168,7 +166,7 @@ static int check_options(const struct krc_replay_run *run, krc_error *error)
     for (size_t i = 0; i < sizeof faults / sizeof *faults; i++)
         if (faults[i].applies)
             return krc_fail(error, KRC_E_INVALID, "%s", faults[i].text);
-    return KRC_OK;
+    return krc_output_check_options(kind.format, config, error);
 }
 
 static int check_names(const krc_replay_options *options, krc_error *error)

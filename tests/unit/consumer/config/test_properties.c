@@ -46,6 +46,22 @@ static void check_refused(const char *name, const char *value, const char *what)
 /* Every property is listed once, has its default value, and accepts it. */
 START_TEST(all_properties)
 {
+    struct krc_property p, earlier;
+    for (size_t n = 0; krc_config_property(n, &p); n++) {
+        for (size_t i = 0; i < n && krc_config_property(i, &earlier); i++)
+            ck_assert_str_ne(p.name, earlier.name);
+        ck_assert(p.type[0] != '\0' && p.meaning[0] != '\0');
+        const char *value = krc_config_get(config, p.name);
+        ck_assert_str_eq(value ? value : "", p.default_value);
+        ck_assert_int_eq(set(p.name, p.default_value), KRC_OK);
+    }
+    ck_assert_ptr_null(krc_config_get(config, "no.such.property"));
+}
+END_TEST
+
+/* Programs rely on these names and defaults.  `make documented` notices a new property. */
+START_TEST(known_defaults)
+{
     static const char *const list[][2] = {
         {"allow.auto.create.topics", "false"},
         {"archive.history", "0"},
@@ -206,19 +222,14 @@ START_TEST(all_properties)
         {"window.wait.ms", "60000"},
         {"work.between.polls", "false"},
     };
-    struct krc_property p;
-    size_t n = 0;
-    for (; krc_config_property(n, &p); n++) {
-        ck_assert_uint_lt(n, sizeof list / sizeof *list);
-        ck_assert_str_eq(p.name, list[n][0]);
-        ck_assert_str_eq(p.default_value, list[n][1]);
-        ck_assert(p.type[0] != '\0' && p.meaning[0] != '\0');
-        const char *value = krc_config_get(config, p.name);
-        ck_assert_str_eq(value ? value : "", p.default_value);
-        ck_assert_int_eq(set(p.name, p.default_value), KRC_OK);
+    for (size_t i = 0; i < sizeof list / sizeof *list; i++) {
+        struct krc_property p;
+        size_t n = 0;
+        do
+            ck_assert_msg(krc_config_property(n++, &p), "%s is missing", list[i][0]);
+        while (strcmp(p.name, list[i][0]) != 0);
+        ck_assert_str_eq(p.default_value, list[i][1]);
     }
-    ck_assert_uint_eq(n, sizeof list / sizeof *list);
-    ck_assert_ptr_null(krc_config_get(config, "no.such.property"));
 }
 END_TEST
 
@@ -842,6 +853,7 @@ int main(void)
 {
     const TTest *const tests[] = {
         all_properties,
+        known_defaults,
         valid_values,
         invalid_values,
         the_nearest_name,
