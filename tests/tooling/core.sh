@@ -1,6 +1,6 @@
 #!/bin/sh
-# The core by itself: it builds without the other folders, also as one file; it needs only the libraries
-# that the manual names; the consuming examples pass their tests with it; and it refuses what it lacks.
+# The core by itself: it builds without the other folders, also as one file of valid C11; it needs only the
+# libraries that the manual names; the consuming examples pass their tests with it; and it refuses what it lacks.
 # shellcheck disable=SC2086 # lists of flags
 
 me=tests/tooling/core.sh
@@ -19,9 +19,10 @@ same 'what is compiled for it' '' "$(find "$tree/build" -name '*.o')"
 same 'its files' 'krc-bindings.h krc-core.c krc.h' "$(cd "$tree/build/amalgamation" && echo *)"
 one=$tree/build/amalgamation/krc-core.c
 same 'its licence' 1 "$(grep -c '^ \* Redistribution and use' "$one")"
-succeeds clang -Wall -Wextra -Werror -DNDEBUG -D_GNU_SOURCE -fsyntax-only "$one"
+# Only a pedantic compiler refuses what a later standard has added.
+succeeds clang -std=c11 -Wall -Wextra -Wpedantic -Werror -DNDEBUG -D_GNU_SOURCE -fsyntax-only "$one"
 # Some warnings come only from the optimiser.
-succeeds ${CC:-cc} -std=c11 -O2 -Wall -Wextra -Werror -I"$tree/build/amalgamation" "$one" \
+succeeds ${CC:-cc} -std=c11 -O2 -Wall -Wextra -Wpedantic -Werror -I"$tree/build/amalgamation" "$one" \
     examples/checksum.c -o "$dir/one_file" $libs
 same 'a program with it' 1 "$("$dir/one_file" "$LOGS" txns 2>/dev/null | grep -c '^228 records')"
 case $(uname -m) in x86_64 | aarch64)

@@ -48,6 +48,8 @@ build_fails 'missing libraries .*: libuv sqlite3' PKG_CONFIG_LIBDIR=/nowhere PKG
 says "$advice"
 build_fails 'missing program: no-cc' CC=no-cc
 says "$advice"
+build_fails 'this compiler is too old' CC="$root/tests/tooling/install/old-cc" C_STD=c11
+says 'Install GCC 16'
 build_fails 'missing: make' PATH=/nowhere
 says "$advice.* python3-dev"
 rm "$dir/stub/krc/libkrc.so.1"
