@@ -54,8 +54,8 @@ corpora: $(FUZZ_BIN) ## run each fuzz target with its corpus
 	    $(foreach name,$(FUZZ_NAMES),"$(BUILD)/tests/fuzz/$(name) tests/fuzz/corpus/$(name)")
 
 fuzzers:
-	+@$(MAKE) -s VARIANT=fuzz BUILD=$(FUZZ_BUILD) CC=clang C_STD=c11 CFLAGS="$(FUZZ_FLAGS)" \
-	    CXX=clang++ CXXFLAGS="$(FUZZ_FLAGS) -fno-sanitize=vptr,function" \
+	+@$(MAKE) -s VARIANT=fuzz BUILD=$(FUZZ_BUILD) CC=clang-22 CFLAGS="$(FUZZ_FLAGS)" \
+	    CXX=clang++-22 CXXFLAGS="$(FUZZ_FLAGS) -fno-sanitize=vptr,function" \
 	    LDFLAGS="$(FUZZ_FLAGS)" $(FUZZ_TARGETS:%=$(FUZZ_BUILD)/tests/fuzz/%)
 
 fuzz: fuzzers ## run libFuzzer, FUZZ_SECONDS=60 for each of FUZZ_TARGETS

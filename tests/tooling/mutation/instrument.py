@@ -24,7 +24,8 @@ def evaluated_children(node):
     children = [child for child in node.get_children() if not child.kind.is_attribute()]
     if node.kind in (Kind.ENUM_DECL, Kind.CXX_UNARY_EXPR):
         return []
-    if node.kind == Kind.VAR_DECL and node.storage_class == StorageClass.STATIC:
+    if node.kind == Kind.VAR_DECL and (node.storage_class == StorageClass.STATIC or any(
+            token.spelling == "constexpr" for token in node.get_tokens())):
         return []
     if node.kind == Kind.VAR_DECL and node.type.get_array_size() >= 0:
         return [child for child in children if child.kind == Kind.INIT_LIST_EXPR]
@@ -98,6 +99,8 @@ class Source:
             return constant
         if node.kind != Kind.UNEXPOSED_EXPR and (start, end) in map(span, children):
             return text  # a macro
+        if [it.kind for it in (node, *children)] == [Kind.UNEXPOSED_EXPR, Kind.BINARY_OPERATOR]:
+            return self.rewrite(children[0], is_condition)  # the node only ends a temporary's life
         operator = self.operator(node, children)
         if operator in ("&&", "||", "!") or (is_condition and node.kind == Kind.PAREN_EXPR):
             return self.splice(start, end, children, lambda child: self.rewrite(child, True))

@@ -47,7 +47,7 @@ copies_of        = $(addprefix $(MUTATED)/,$(filter $(MUTATED_FILES) $(FILE),$(w
 MUTATED_SRC     := $(foreach module,$(CHOSEN_MODULES),$(call copies_of,$(module)))
 # What is not mutated comes from the release build.
 UNMUTATED       := build/release
-# The one for which python3-clang is installed.
+# The one for which python3-clang-22 is installed.
 CLANG_PYTHON  ?= /usr/bin/python3
 
 .PHONY: mutants
@@ -65,7 +65,7 @@ mutants: $(MUTATED_TESTS) $(if $(filter %.sh,$(CHOSEN_JUDGES)),$(MUTATED)/krc)
 $(MUTATED_SRC): $(MUTATED)/%: % tests/tooling/mutation/instrument.py | deps
 	@mkdir -p $(@D)
 	@echo "  mutate $<"
-	$(Q)$(CLANG_PYTHON) tests/tooling/mutation/instrument.py $< $@ -std=c11 $(filter -D% -I%,$(ALL_CFLAGS))
+	$(Q)$(CLANG_PYTHON) tests/tooling/mutation/instrument.py $< $@ -std=c23 $(filter -D% -I%,$(ALL_CFLAGS))
 
 $(MUTATED_SRC:.c=.o): %.o: %.c
 	$(Q)$(CC) $(ALL_CFLAGS) -w -fsanitize=undefined -fsanitize-undefined-trap-on-error -c $< -o $@
