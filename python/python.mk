@@ -19,6 +19,18 @@ $(PACKAGE)/_lists.abi3.so: $(wildcard python/krc/* python/krc/*/*.py python/krc/
 	@strip -o $(@D)/_command $(BUILD)/krc
 	@strip $(STRIP_FLAGS) -o $@ $(EXTENSION)
 
+# The declarations for ctypes are generated, but committed, so that only make docs needs libclang.
+BINDINGS := $(addprefix python/krc/,_native.py _admin_native.py)
+$(BUILD)/bindings/_native.py: $(addprefix docs/generate/,bindings.py headers.py) $(wildcard include/*.h) \
+                              $(filter-out $(BINDINGS),$(wildcard python/krc/*.py python/krc/*/*.py python/krc/*/*/*.py))
+	@mkdir -p $(@D) && $(CLANG_PYTHON) -B $< $(@D)
+documented: $(BUILD)/bindings/_native.py
+docs: $(BINDINGS)
+ifneq ($(filter docs,$(MAKECMDGOALS)),)
+$(BINDINGS): $(BUILD)/bindings/_native.py
+	@cmp -s $(<D)/$(@F) $@ || cp $(<D)/$(@F) $@
+endif
+
 JOBS := $(BUILD)/tests/unit/python/jobs
 $(JOBS): $(JOBS).o $(BUILD)/$(SHARED)
 	$(Q)$(CC) $(ALL_LDFLAGS) $< -o $@ -L$(BUILD) -lkrc -Wl,-rpath,$(abspath $(BUILD))

@@ -223,7 +223,9 @@ docs: $(GENERATED:%=$(BUILD)/%) ## write the generated pages
 .PHONY: documented
 documented: $(GENERATED:%=$(BUILD)/%) ## check that the generated pages match the code
 	@scripts/tally documented $(foreach page,$(GENERATED),"diff -rq $(BUILD)/$(page) $(page) || \
-	    { echo '$(page) is not what the code says: make docs'; exit 1; }")
+	    { echo '$(page) is not what the code says: make docs'; exit 1; }") \
+	    $(foreach module,$(BINDINGS),"diff -q $(BUILD)/bindings/$(notdir $(module)) $(module) || \
+	    { echo '$(module) is not what the headers say: make docs'; exit 1; }")
 
 SITE_TOOLS := build/site-tools
 $(SITE_TOOLS)/installed: docs/site/requirements.txt
@@ -410,7 +412,7 @@ portable: $(UNIT) $(BUILD)/krc $(PORTABLE_CORPORA:%=$(BUILD)/tests/fuzz/%)
 # ---- A fresh machine -----------------------------------------------------------------------------
 
 .PHONY: check-fresh
-check-fresh: ## run README.md's commands in new roots of Debian 12 and 13, with all compilers; as root
+check-fresh: ## run README.md's commands in new roots of Debian 12, 13 and testing; as root
 	@scripts/check-fresh
 
 .PHONY: check-static check-cmake

@@ -1,8 +1,8 @@
 """Writes the reference of the Python package: package.py DIR.
 
 It reads the sources, so that the pages have the comments on fields, and depend neither on the
-version of Python nor on confluent-kafka.  Only the extension's docstrings need the built package.
-It fails if a public name has no docstring.
+version of Python nor on confluent-kafka.  Only the extension's docstrings and the constants of C
+need the built package.  It fails if a public name has no docstring.
 """
 
 import ast
@@ -49,11 +49,13 @@ class Definition:
     owner: str = ""  # the class of a member
 
     def source(self) -> str:
-        """Returns its lines, with the comment above them."""
+        """Returns its lines, with the comment above them, and with the values of C's constants."""
         lines, first = self.path.read_text().splitlines(), self.node.lineno - 1
         while lines[first - 1].lstrip().startswith("#"):
             first -= 1
-        return textwrap.dedent("\n".join(lines[first : self.node.end_lineno]))
+        text = textwrap.dedent("\n".join(lines[first : self.node.end_lineno]))
+        native = importlib.import_module("krc._native")
+        return re.sub(r"\b_native\.([A-Z_]+)\b", lambda it: str(getattr(native, it[1])), text)
 
     def docstring(self) -> str:
         if self.path.suffix != ".pyi":

@@ -86,7 +86,7 @@ class Admin(Handle):
             except BaseException as error:
                 raised.append(error)
                 self._config.interrupt()
-        callback = native.OnProgress(report)
+        callback = native.ProgressFn(report)
         if on_progress is not None:
             lib.krc_options_set_progress(options, callback, None)
         try:

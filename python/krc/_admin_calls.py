@@ -49,11 +49,11 @@ def encoded_metadata(metadata: str) -> bytes:
     return encoded(metadata.replace("\0", ESCAPED_NUL) if isinstance(metadata, str) else metadata)
 
 
-def uuid_of(topic_id: str) -> native.Uuid:
+def uuid_of(topic_id: str) -> _native.Uuid:
     if not re.fullmatch(r"[\w-]{22}", topic_id, re.ASCII):
         raise errors.InvalidError(f"{shown(topic_id)} is not a topic id: "
                                   "a topic id has 22 base64 characters")
-    return native.Uuid.from_buffer_copy(base64.urlsafe_b64decode(topic_id + "=="))
+    return _native.Uuid.from_buffer_copy(base64.urlsafe_b64decode(topic_id + "=="))
 
 
 def setting_of(value: int | str | bytes) -> bytes:
@@ -111,7 +111,7 @@ def value_of(value: Any) -> Any:
             return value.decode(errors="surrogateescape")
         case int():
             return None if value == -1 else value
-        case native.Uuid():
+        case _native.Uuid():
             return base64.urlsafe_b64encode(value)[:22].decode() if any(value.bytes) else None
         case _native.Error():
             return exception_of(value) if value.code < 0 else None

@@ -2,10 +2,14 @@
 
 Later versions may add fields, and values of enums.  A topic id is written as Kafka's tools do.
 """
-import enum
 from dataclasses import KW_ONLY, dataclass, field
 from typing import Any
 
+from ._admin_native import ChangeStatus as ChangeStatus
+from ._admin_native import OffsetRange as OffsetRange
+from ._admin_native import Presence as Presence
+from ._admin_native import TransactionState as TransactionState
+from ._admin_native import Verdict as Verdict
 from ._types import Account, LogOffsets, Progress
 from .errors import Error
 
@@ -35,13 +39,6 @@ class Group:
     def owner(self, topic: str, partition: int) -> Member | None:
         """The member that a partition is assigned to."""
         return next((one for one in self.members if (topic, partition) in one.partitions), None)
-
-
-class OffsetRange(enum.Enum):
-    """An offset, compared with its log."""
-    IN_RANGE = 1
-    BELOW_START = 2  # its record is gone
-    BEYOND_END = 3
 
 
 @dataclass(frozen=True)
@@ -88,15 +85,6 @@ class Lag:
     has_empty_tail: bool
     is_recreated: bool
     error: Error | None
-
-
-class Verdict(enum.Enum):
-    """How certain the offset in the target of a migration is.  The values are those of
-    enum krc_verdict."""
-    NOT_FOUND = 0
-    BY_TIMESTAMP = 1
-    EXACT = 2
-    SAME = 3
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -172,17 +160,6 @@ class Comparison:
     not_excused: str | None = None
 
 
-class ChangeStatus(enum.Enum):
-    """The status of a change in a plan.  The values are those of enum krc_change_status."""
-    PLANNED = 0
-    APPLIED = 1
-    APPLIED_EARLIER = 2
-    NOT_FOUND = 3
-    AHEAD = 4
-    SKIPPED = 5
-    BEHIND = 6
-
-
 @dataclass(frozen=True, kw_only=True)
 class Change:
     """What a plan does to a group's offset in a partition.  The fields are those of
@@ -219,14 +196,6 @@ class Restored:
     transactional_id: str | None
     creates_topic: bool
     changes_offsets: bool = False
-
-
-class Presence(enum.Enum):
-    """Whether a committed file is in its archive.  The values are those of enum krc_presence."""
-    PRESENT = 0
-    STAGED = 1
-    MISSING = 2
-    SHORT = 3
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -314,17 +283,6 @@ class Verified:
     unchecked: int
     records: int
     account: Account
-
-
-class TransactionState(enum.Enum):
-    """Whether a transaction has ended, and how.  The values are those of
-    enum krc_transaction_state."""
-
-    OPEN = 0
-    COMMITTED = 1
-    ABORTED = 2
-    DOUBTFUL = 3
-    HANGING = 4
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -7,7 +7,7 @@ from typing import Any, Literal, Self
 
 from . import _admin_native as native
 from . import _native
-from ._admin_calls import Object, Options, Selection, row_of
+from ._admin_calls import Options, Selection, row_of
 from ._admin_native import lib
 from ._admin_types import BackupStatus
 from ._calls import Config, Path, Properties, exception_of, text, values_of
@@ -110,7 +110,7 @@ def run_backup(
         def report(_: object, progress: Any) -> None:
             watch.guard(on_progress, Progress(*values_of(progress.contents.read.contents)))
 
-        callback = native.OnProgress(report)
+        callback = native.ProgressFn(report)
         lib.krc_options_set_progress(options, callback, None)
         call_with_findings(config, findings, lib.krc_run_backup, text(to), options)
 
@@ -130,10 +130,13 @@ def check_backup(
     arguments are those of list_files().
     """
     config = Config(properties or {}, config_file, None, findings)
-    found = Object(lib.krc_backup_status_free)
     options = Options(max_age_ms=max_age_ms).select(partitions)
-    config.long_call(lib.krc_check_backup, config.pointer, text(archive), options, found)
-    return row_of(BackupStatus, ctypes.cast(found, ctypes.POINTER(native.BackupStatus)).contents)
+    found = ctypes.POINTER(native.BackupStatus)()
+    try:
+        config.long_call(lib.krc_check_backup, config.pointer, text(archive), options, found)
+        return row_of(BackupStatus, found.contents)
+    finally:
+        lib.krc_backup_status_free(found)
 
 
 def repair(

@@ -4,6 +4,7 @@ A batch is copied once, as a whole, out of libkrc's buffers.  Keys and values ar
 copy, so they stay valid for as long as Python keeps them.
 """
 import contextlib
+import ctypes
 from array import array
 from collections.abc import Callable
 from typing import Any, overload
@@ -143,5 +144,6 @@ class Batch(BatchBase):
     def _pass_to(self, function: Callable[..., int], builder: Builder) -> None:
         info = _native.BatchInfo.from_buffer_copy(self._info)
         info.topic = self.topic.encode()  # the consumer's own copy may be gone
+        spans = ctypes.cast(address(self._rows), ctypes.POINTER(_native.RecordSpans))
         with builder.lock:
-            call(function, builder.pointer, info, self._bytes, address(self._rows))
+            call(function, builder.pointer, info, self._bytes, spans)

@@ -24,8 +24,9 @@ TokenSource = Callable[[], str | tuple[str, float]]
 
 log = logging.getLogger("krc")
 ERRORS = {kind.code: kind for kind in errors.Error.__subclasses__()}
-LEVELS = {2: logging.CRITICAL, 3: logging.ERROR, 4: logging.WARNING, 6: logging.INFO,
-          7: logging.DEBUG}
+LEVELS = {_native.LEVEL_FATAL: logging.CRITICAL, _native.LEVEL_ERROR: logging.ERROR,
+          _native.LEVEL_WARNING: logging.WARNING, _native.LEVEL_INFO: logging.INFO,
+          _native.LEVEL_DEBUG: logging.DEBUG}
 ROUTINE = (EventType.CAUGHT_UP, EventType.ASSIGNED, EventType.REVOKED)
 MAY_BE_SECRET = re.compile(r":.*@|password|pwd|secret|token|jaas|user\.info|private key", re.I)
 
@@ -165,7 +166,7 @@ def take_note(findings: int | None, event: Any) -> None:
     logged_event(event.contents)
 
 
-log_note = _native.OnEvent(take_note)
+log_note = _native.NoteFn(take_note)
 
 
 # ---- Configuration
@@ -228,7 +229,7 @@ class Config:
                 result, has_one = ascii(error).encode()[:size - 1], False
             ctypes.memmove(to, result, len(result) + 1)
             return has_one
-        self.token = _native.OnToken(supply)  # must outlive what is opened
+        self.token = _native.TokenFn(supply)  # must outlive what is opened
         lib.krc_config_set_token(self.pointer, self.token, None)
 
     def failure_of(self, error: _native.Error) -> errors.Error:

@@ -544,8 +544,9 @@ class Consumer(Handle):
         if pointer := self.__reader._pointer_of(getattr(batch, "_whole", batch)):
             return call(lib.krc_ack_batch, pointer, done.next_offset)
         epoch = getattr(batch, "leader_epoch", None)
+        topic_id = _native.Uuid.from_buffer_copy(getattr(batch, "_topic_id", NO_TOPIC_ID))
         call(lib.krc_ack_checked, self._handle, text(done.topic), done.partition, done.next_offset,
-             getattr(batch, "_topic_id", NO_TOPIC_ID), -1 if epoch is None else epoch)
+             topic_id, -1 if epoch is None else epoch)
 
     def done(self, batch: Batch) -> None:
         """For workers: finishes only this batch, in any order.  It is acknowledged once all

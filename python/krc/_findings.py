@@ -1,29 +1,14 @@
 """What krc has noticed, and whether anything is missing.  See docs/reference/findings.md."""
 import ctypes
-import enum
 import itertools
 from collections.abc import Iterator
 from dataclasses import dataclass
 
 from . import _native, errors
 from ._freeing import when_freed
+from ._native import FindingSeverity as FindingSeverity
+from ._native import Outcome as Outcome
 from ._native import lib
-
-
-class FindingSeverity(enum.IntEnum):
-    """How much a finding matters."""
-    NOTE = 0
-    WARNING = 1  # nothing is missing
-    UNPROVEN = 2  # krc cannot tell
-    INCOMPLETE = 3  # there is evidence that something is missing or wrong
-    FAILED = 4  # the job was not done
-
-
-class Outcome(enum.IntEnum):
-    """A verdict.  The values are the command's exit statuses."""
-    COMPLETE = 0
-    FAILED = 1
-    INCOMPLETE = 3
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -1,5 +1,5 @@
 """Replays: each record exactly once into files or a SQLite table."""
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping
 from datetime import datetime
 from typing import Any, Literal
 
@@ -13,8 +13,11 @@ from ._stats import Stats
 from ._types import EARLIEST, NO_END, STORED, Event, Progress, ReplayResult
 from ._window import announce_future, bound, range_of
 
-FORMATS = ("jsonl", "raw", "segment", "parquet")
-COMPRESSIONS = (None, "gzip", "zstd", "lz4", "none")
+FORMATS = {"jsonl": _native.REPLAY_JSONL, "raw": _native.REPLAY_RAW,
+           "segment": _native.REPLAY_SEGMENT, "parquet": _native.REPLAY_PARQUET}
+COMPRESSIONS = {None: _native.REPLAY_PLAIN, "gzip": _native.REPLAY_GZIP,
+                "zstd": _native.REPLAY_ZSTD, "lz4": _native.REPLAY_LZ4,
+                "none": _native.REPLAY_UNCOMPRESSED}
 
 
 def replay(properties: Properties, *topics: str, to: Path, config_file: Path | None = None,
@@ -94,10 +97,10 @@ def default_start(properties: Properties) -> int:
     return STORED if policy in (b"nearest", b"earliest") else EARLIEST
 
 
-def choice(value: object, choices: Sequence[object]) -> int:
-    if value not in choices:
-        raise errors.InvalidError(f"{value!r} is not one of {choices}")
-    return choices.index(value)
+def choice(value: object, choices: Mapping[Any, int]) -> int:
+    if value not in (names := tuple(choices)):
+        raise errors.InvalidError(f"{value!r} is not one of {names}")
+    return choices[value]
 
 
 class Run:

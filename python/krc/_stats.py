@@ -44,7 +44,8 @@ class Stats:
 
     def text(self, *, openmetrics: bool = False, reader: str = "") -> str:
         """In Prometheus' text format.  `reader` adds a label of that name."""
-        out, how = ctypes.create_string_buffer(1), (self._pointer, openmetrics, text(reader))
+        format = _native.STATS_OPENMETRICS if openmetrics else _native.STATS_PROMETHEUS
+        out, how = ctypes.create_string_buffer(1), (self._pointer, format, text(reader))
         while (length := lib.krc_stats_text(*how, out, len(out))) >= len(out):
             out = ctypes.create_string_buffer(2 * length)
         return out.value.decode()

@@ -1,20 +1,23 @@
 """Offsets, accounts and events.  None stands for "unknown", where krc.h has -1."""
-import enum
 import logging
 import struct
 from dataclasses import dataclass, field
 from typing import Final
 
-LATEST: Final = -1  # start: the end that is visible at the isolation level
-EARLIEST: Final = -2  # start: the log start offset
-STORED: Final = -3  # start: the committed offset; if there is none, "auto.offset.reset" decides
-NO_END: Final = 2**63 - 1  # until: follow the partition
-PRESENT_END: Final = LATEST  # until: the end that is visible when reading begins
+from . import _native
+from ._native import EventType as EventType
+from ._native import Kind as Kind
+
+LATEST: Final = _native.LATEST  # start: the end that is visible at the isolation level
+EARLIEST: Final = _native.EARLIEST  # start: the log start offset
+STORED: Final = _native.STORED  # start: the committed offset; if none, "auto.offset.reset" decides
+NO_END: Final = _native.NO_END  # until: follow the partition
+PRESENT_END: Final = _native.PRESENT_END  # until: the end that is visible when reading begins
 
 
 def until_time(timestamp_ms: int) -> int:
     """For `until`: the first record with a timestamp at or after this one."""
-    return -2**63 + timestamp_ms
+    return _native.UNTIL_EPOCH + timestamp_ms
 
 
 @dataclass(frozen=True)
@@ -54,71 +57,6 @@ class LogOffsets:
     last_stable_offset: int
     high_watermark: int | None
     log_end_offset: int | None
-
-
-class EventType(enum.Enum):
-    """The type of an event.  enum krc_event_type explains each, and its offsets."""
-    CAUGHT_UP = 0
-    RESET = 1
-    LOST = 2
-    SKIPPED = 3
-    TRUNCATED = 4
-    RECREATED = 5
-    NOTE = 6
-    ASSIGNED = 7
-    REVOKED = 8
-    FENCED = 9
-    MISJUDGED = 10
-    INCOMPLETE = 11
-
-
-class Kind(enum.Enum):
-    """The cause of an error, or the subject of a note.  enum krc_kind explains each."""
-    OTHER = 0
-    UNREACHABLE = 1
-    AUTHENTICATION = 2
-    TOPIC_DENIED = 3
-    GROUP_DENIED = 4
-    MEMBER_REJECTED = 5
-    STALLED = 6
-    BUFFER_FULL = 7
-    POLL_LATE = 8
-    SESSION_EXPIRED = 9
-    COMMIT_FAILED = 10
-    COMMIT_HELD = 11
-    NOT_RENEWED = 12
-    PROPERTY_IGNORED = 13
-    EVENTS_DROPPED = 14
-    STORE_UPGRADED = 15
-    NULL_ROWS = 16
-    NO_TOPIC_ID = 17
-    COLUMNS_CHANGED = 18
-    SMALL_FILES = 19
-    BEYOND_END = 20
-    NO_SCHEMAS = 21
-    UNPROVEN = 22
-    LEFT_OUT = 23
-    FILE_MISSING = 24
-    MANIFEST_OUTDATED = 25
-    FINDING = 26
-    OTHER_START = 27
-    PASSED_OVER = 28
-    NOT_ATOMIC = 29
-    OTHER_CLUSTER = 30
-    IDLE = 31
-    WINDOW_UNPROVEN = 32
-    OPEN_TRANSACTION = 33
-    UNUSABLE_SCHEMA = 34
-    SCHEMA_WARNING = 35
-    LIKELY_BUG = 36
-    GAP_UNPROVEN = 37
-    DELIMITER_IN_VALUE = 38
-    NO_TIME = 39
-    NOT_AS_ASKED = 40
-    END_INCOMPLETE = 41
-    FIELDS_DROPPED = 42
-    START_UNPROVEN = 43
-    START_UNCHECKED = 44
 
 
 @dataclass(frozen=True)

@@ -62,7 +62,7 @@ def list_starts(
     def take(_: object, found: Any) -> None:
         starts[found.contents.topic.decode(), found.contents.partition] = found.contents.start
 
-    wanted, callback = range_of(start, until), _native.TakeRange(take)
+    wanted, callback = range_of(start, until), _native.RangeFn(take)
     consumer._long_call(lib.krc_list_ranges, texts(topics), len(topics), wanted, callback, None)
     return starts
 

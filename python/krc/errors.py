@@ -1,6 +1,7 @@
 """One exception for each error code of krc.h.  docs/reference/errors.md has causes and fixes."""
 import logging
 
+from . import _native
 from ._types import Kind
 
 
@@ -18,112 +19,112 @@ class Error(Exception):
 
 class NoMemoryError(Error, MemoryError):
     """Out of memory."""
-    code = -1
+    code = _native.E_NOMEM
 
 
 class InvalidError(Error, ValueError):
     """Invalid argument or property value."""
-    code = -2
+    code = _native.E_INVALID
 
 
 class StateError(Error):
     """Not allowed in the present state."""
-    code = -3
+    code = _native.E_STATE
 
 
 class InputOutputError(Error):
     """Cannot read or write."""
-    code = -4
+    code = _native.E_IO
 
 
 class CorruptError(Error):
     """Corrupt data."""
-    code = -5
+    code = _native.E_CORRUPT
 
 
 class TooLargeError(Error):
     """Larger than a configured limit."""
-    code = -6
+    code = _native.E_TOO_LARGE
 
 
 class UnsupportedError(Error):
     """Unsupported format, codec or property."""
-    code = -7
+    code = _native.E_UNSUPPORTED
 
 
 class NotFoundError(Error):
     """No such topic, partition, group or file."""
-    code = -8
+    code = _native.E_NOT_FOUND
 
 
 class OutOfRangeError(Error):
     """Offset out of range, and auto.offset.reset is none."""
-    code = -9
+    code = _native.E_OUT_OF_RANGE
 
 
 class TruncatedError(Error):
     """The log was truncated below the position."""
-    code = -10
+    code = _native.E_TRUNCATED
 
 
 class RecreatedError(Error):
     """The topic was recreated."""
-    code = -11
+    code = _native.E_RECREATED
 
 
 class StoreError(Error):
     """The offset store cannot be used."""
-    code = -12
+    code = _native.E_STORE
 
 
 class BusyError(Error):
     """In use by another process or handle."""
-    code = -13
+    code = _native.E_BUSY
 
 
 class NoSpaceError(Error):
     """The disk is full."""
-    code = -14
+    code = _native.E_NO_SPACE
 
 
 class MismatchError(Error):
     """Differs from the existing output or offset store."""
-    code = -15
+    code = _native.E_MISMATCH
 
 
 class AmbiguousError(Error):
     """The same partition is in two folders."""
-    code = -16
+    code = _native.E_AMBIGUOUS
 
 
 class RefusedError(Error):
     """Rejected by a broker; retrying would not help."""
-    code = -17
+    code = _native.E_REFUSED
 
 
 class TimedOutError(Error, TimeoutError):
     """Timed out."""
-    code = -18
+    code = _native.E_TIMEOUT
 
 
 class FencedError(Error):
     """Another member of the group owns the partition."""
-    code = -19
+    code = _native.E_FENCED
 
 
 class InterruptError(Error):
     """Interrupted by the application."""
-    code = -20
+    code = _native.E_INTERRUPTED
 
 
 class IncompleteError(Error):
     """Reading has ended, but has left records out."""
-    code = -21
+    code = _native.E_INCOMPLETE
 
 
 class LostError(Error):
     """Records are missing or wrong."""
-    code = -22
+    code = _native.E_LOST
 
 
 class DecodeError(CorruptError, ValueError):

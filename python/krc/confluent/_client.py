@@ -89,7 +89,7 @@ class Client(Cursor):
 
     def _open(self) -> None:
         config = Config(self.settings.properties, None, self.stats._pointer if self.stats else None)
-        lib.krc_config_set_note(config.pointer, _native.OnEvent(0), None)
+        lib.krc_config_set_note(config.pointer, _native.NoteFn(0), None)
         if config.trace:
             config.trace.logger = self.settings.logger
         if self.settings.token:

@@ -2,7 +2,6 @@
 
 import collections
 import contextlib
-import ctypes
 import itertools
 from collections.abc import Iterator
 from typing import Any
@@ -15,10 +14,6 @@ from .._native import lib
 from .._partitions import Place
 from ._client import Client
 from ._errors import failure, kafka_error
-
-
-def ids_at(address: int | None, count: int) -> list[int]:
-    return list((ctypes.c_int32 * count).from_address(address)) if address else []
 
 
 class Cluster:
@@ -97,8 +92,8 @@ class Cluster:
                 vars(partition).update(
                     id=one.partition,
                     leader=one.leader,
-                    replicas=ids_at(one.replicas, one.replica_count),
-                    isrs=ids_at(one.in_sync, one.in_sync_count),
+                    replicas=one.replicas[: one.replica_count],
+                    isrs=one.in_sync[: one.in_sync_count],
                 )
         while lib.krc_source_broker(
             self.client.handle, len(cluster.brokers), at := _native.Broker()
