@@ -29,6 +29,7 @@ int krc_archives_open(struct krc_archives **archives, const char *const *paths, 
                       const krc_config *config, const struct krc_manifest_scope *scope,
                       krc_error *error) KRC_MUST_USE;
 void krc_archives_close(struct krc_archives *archives); /* NULL is fine */
+KRC_DEFINE_AUTO_PTR(krc_archives_close, struct krc_archives *)
 
 /* Adds to `others` the local segment directories of partitions that a store does not know. */
 int krc_archives_adopt_partitions(struct krc_archives *archives, krc_error *error) KRC_MUST_USE;

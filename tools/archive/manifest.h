@@ -12,6 +12,7 @@
 #include "archive/expiry.h"
 #include "store_tables/compacted.h"
 #include "store_tables/losses.h"
+#include "util/cleanup.h"
 
 #define KRC_STORE_NAME "krc.db"
 
@@ -193,6 +194,7 @@ struct krc_manifest {
 };
 
 void krc_manifest_close(struct krc_manifest *manifest); /* NULL is fine */
+KRC_DEFINE_AUTO_PTR(krc_manifest_close, struct krc_manifest *)
 
 /* Whether the archive has the original records, at this isolation level.  KRC_E_UNSUPPORTED says why
  * not. */

@@ -10,6 +10,7 @@
 
 #include "base/arena.h"
 #include "base/strbuf.h"
+#include "util/cleanup.h"
 
 enum { KRC_FILE_NAME_MAX = 640 };
 
@@ -221,6 +222,7 @@ int krc_storage_open_directory(struct krc_storage **storage, const char *path,
                                krc_error *error) KRC_MUST_USE;
 int krc_storage_open_memory(struct krc_storage **storage, krc_error *error) KRC_MUST_USE;
 void krc_storage_close(struct krc_storage *storage);
+KRC_DEFINE_AUTO_PTR(krc_storage_close, struct krc_storage *)
 
 static inline bool krc_storage_has(const struct krc_storage *storage, enum krc_feature feature)
 {

@@ -8,8 +8,12 @@
 
 #include <string.h>
 
+#include "util/cleanup.h"
 #include "util/crc64.h"
 #include "store/store.h"
+
+/* This is not in store/store.h, because the core is C11. */
+KRC_DEFINE_AUTO_PTR(krc_store_close, struct krc_store *)
 
 /* The numeric values of this enum are stored, so they must not change. */
 enum krc_file_fate {
