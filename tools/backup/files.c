@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "base/vec.h"
 #include "consumer/config/findings.h"
+#include "util/cleanup.h"
 
 struct krc_archive_file_list {
     struct krc_archive_file *rows;
@@ -140,19 +141,16 @@ static void report_lacking(const krc_archive_file_list *files, const char *archi
 static int list_archive(krc_archive_file_list *files, const krc_config *config, const char *archive,
                         const krc_options *options, krc_error *error)
 {
-    struct krc_manifest *m;
+    KRC_AUTO_PTR(krc_manifest_close) struct krc_manifest *m = NULL;
     KRC_TRY(krc_manifest_open(&m, archive, krc_config_get(config, "archive.store.file"), config,
                               error));
-    int rc = krc_check_archived(options, archive, &m, 1, error);
-    for (size_t i = 0; rc >= 0 && i < m->file_count; i++)
+    KRC_TRY(krc_check_archived(options, archive, &m, 1, error));
+    for (size_t i = 0; i < m->file_count; i++)
         if (krc_options_cover(options, m->files[i].row.topic, m->files[i].row.partition))
-            rc = add_file(files, &m->files[i], error);
-    if (rc >= 0)
-        rc = report_unlisted(files, m, archive, options, error);
-    if (rc >= 0)
-        report_lacking(files, archive, krc_option_number(options, KRC_OPTION_SHIPPED));
-    krc_manifest_close(m);
-    return rc;
+            KRC_TRY(add_file(files, &m->files[i], error));
+    KRC_TRY(report_unlisted(files, m, archive, options, error));
+    report_lacking(files, archive, krc_option_number(options, KRC_OPTION_SHIPPED));
+    return KRC_OK;
 }
 
 int krc_list_files(const krc_config *config, const char *archive, const krc_options *options,

@@ -11,6 +11,7 @@
 #include "backup/restore/saved.h"
 #include "archive/storage.h"
 #include "base/clock.h"
+#include "util/cleanup.h"
 #include "util/crc64.h"
 #include "base/vec.h"
 #include "consumer/private.h"
@@ -190,14 +191,14 @@ static int describe(struct saving *s, const char *topic, struct krc_saved_topic 
 
 static int add_if_due(struct saving *s, const struct krc_saved_topic *saved)
 {
-    char *text;
-    int rc = krc_saved_topic_print(saved, &text, s->error);
-    if (rc >= 0)
-        rc = KRC_GROW(s->due, s->due_count, s->error);
-    if (rc >= 0 && (rc = note_change(s, saved, text)) == 1)
+    KRC_AUTO_PTR(free) char *text = NULL;
+    KRC_TRY(krc_saved_topic_print(saved, &text, s->error));
+    KRC_TRY(KRC_GROW(s->due, s->due_count, s->error));
+    int rc = note_change(s, saved, text);
+    if (rc == 1) {
         s->due[s->due_count++] = (struct due_topic){saved->topic, saved->id, text};
-    else
-        free(text);
+        text = NULL;
+    }
     return rc;
 }
 
@@ -234,18 +235,16 @@ static int check_listing_of_groups(struct saving *s)
 /* A group that is only unavailable fails the call, so that its saved offsets stay. */
 static int fetch_groups(struct saving *s)
 {
-    krc_group_list *groups;
+    KRC_AUTO_PTR(krc_group_list_free) krc_group_list *groups = NULL;
     const struct krc_group *group;
-    int rc = krc_admin_fetch_offsets(s->admin, NULL, NULL, &s->offsets, &groups, s->error);
-    for (size_t i = 0; rc >= 0 && (group = krc_group_at(groups, i)) != NULL; i++)
+    KRC_TRY(krc_admin_fetch_offsets(s->admin, NULL, NULL, &s->offsets, &groups, s->error));
+    for (size_t i = 0; (group = krc_group_at(groups, i)) != NULL; i++)
         if (krc_group_is_share(group))
             name_share_group(s, group->id);
         else if (group->error.code == KRC_E_REFUSED)
             name_refused_group(s, group);
         else if (group->error.code != KRC_E_NOT_FOUND)
-            rc = krc_return(group->error.code, &group->error, s->error);
-    krc_group_list_free(groups);
-    KRC_TRY(rc);
+            KRC_TRY(krc_return(group->error.code, &group->error, s->error));
     KRC_TRY(check_listing_of_groups(s));
     s->may_lack_groups = s->omissions > 0;
     return KRC_OK;

@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "base/vec.h"
 #include "consumer/config/findings.h"
+#include "util/cleanup.h"
 
 struct krc_verification {
     struct krc_verified *rows;
@@ -72,30 +73,12 @@ static int by_verified_history(const void *left, const void *right)
     return order != 0 ? order : (a->history > b->history) - (a->history < b->history);
 }
 
-static int verify_open(krc_verification *v, struct krc_archives *set, const char *archive,
-                       const krc_options *options, krc_error *error)
-{
-    const struct krc_archive_checks checks = {
-        krc_options_cover, options, &v->findings,
-        add_verified,      v,       krc_option_number(options, KRC_OPTION_SAVE_RESULT)};
-    if (set->count == 0 || set->other_count > 0)
-        return krc_fail(error, KRC_E_NOT_FOUND,
-                        "%s is not an archive, and contains no archive files; if the replay kept "
-                        "its store elsewhere, set archive.store.file",
-                        set->other_count > 0 ? set->others[0] : archive);
-    KRC_TRY(krc_check_archived(options, archive, set->manifests, set->count, error));
-    KRC_TRY(krc_verify_archives(set, &checks, error));
-    krc_sort(v->rows, v->count, sizeof *v->rows, by_verified_history);
-    return KRC_OK;
-}
-
 static int verify_paths(krc_verification *v, const krc_config *config, const char *archive,
                         const krc_options *options, krc_error *error)
 {
-    struct krc_archives *set;
     size_t count;
     const char *const *more = krc_option_values(options, KRC_OPTION_LOG_DIR, &count);
-    const char **paths = calloc(count + 1, sizeof *paths);
+    KRC_AUTO_PTR(free) const char **paths = calloc(count + 1, sizeof *paths);
     if (paths == NULL)
         return krc_fail_nomem(error, (count + 1) * sizeof *paths);
     for (size_t i = 0; i <= count; i++)
@@ -104,12 +87,20 @@ static int verify_paths(krc_verification *v, const krc_config *config, const cha
     scope.selects = krc_options_cover;
     scope.selection = options;
     scope.omits_topics = true;
-    int rc = krc_archives_open(&set, paths, count + 1, config, &scope, error);
-    if (rc >= 0)
-        rc = verify_open(v, set, archive, options, error);
-    krc_archives_close(set);
-    free(paths);
-    return rc;
+    KRC_AUTO_PTR(krc_archives_close) struct krc_archives *set = NULL;
+    KRC_TRY(krc_archives_open(&set, paths, count + 1, config, &scope, error));
+    if (set->count == 0 || set->other_count > 0)
+        return krc_fail(error, KRC_E_NOT_FOUND,
+                        "%s is not an archive, and contains no archive files; if the replay kept "
+                        "its store elsewhere, set archive.store.file",
+                        set->other_count > 0 ? set->others[0] : archive);
+    KRC_TRY(krc_check_archived(options, archive, set->manifests, set->count, error));
+    const struct krc_archive_checks checks = {
+        krc_options_cover, options, &v->findings,
+        add_verified,      v,       krc_option_number(options, KRC_OPTION_SAVE_RESULT)};
+    KRC_TRY(krc_verify_archives(set, &checks, error));
+    krc_sort(v->rows, v->count, sizeof *v->rows, by_verified_history);
+    return KRC_OK;
 }
 
 int krc_verify_archive(const krc_config *config, const char *archive, const krc_options *options,

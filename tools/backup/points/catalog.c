@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/topic_partition.h"
 #include "base/vec.h"
+#include "util/cleanup.h"
 
 /* ---- Finding --------------------------------------------------------------------------------- */
 
@@ -101,12 +102,11 @@ int krc_points_find(struct krc_storage *storage, int64_t highest, int64_t *id, k
 static int find_oldest_in(struct krc_storage *storage, const char *directory, const char *after,
                           int64_t *id, krc_error *error)
 {
-    struct krc_listing l = {KRC_LIST_FILES, directory, .after = after};
-    int rc = krc_storage_list(storage, &l, error);
-    for (size_t i = l.count; rc >= 0 && *id == 0 && i-- > 0;)
+    KRC_AUTO(krc_listing_free) struct krc_listing l = {KRC_LIST_FILES, directory, .after = after};
+    KRC_TRY(krc_storage_list(storage, &l, error));
+    for (size_t i = l.count; *id == 0 && i-- > 0;)
         *id = krc_point_id_of(l.entries[i].name);
-    krc_listing_free(&l);
-    return rc;
+    return KRC_OK;
 }
 
 static int find_oldest(struct krc_storage *storage, const struct krc_listing *directories,
@@ -127,16 +127,14 @@ static int find_oldest(struct krc_storage *storage, const struct krc_listing *di
 
 int krc_points_span(struct krc_storage *storage, int64_t *newest, int64_t *oldest, krc_error *error)
 {
-    struct krc_listing l = {KRC_LIST_DIRECTORIES, .prefix = KRC_POINTS};
+    KRC_AUTO(krc_listing_free) struct krc_listing l = {KRC_LIST_DIRECTORIES, .prefix = KRC_POINTS};
     struct point_walk w = {storage, keep_point_id, .arg = newest};
     *newest = 0;
-    int rc = krc_storage_list(storage, &l, error);
+    KRC_TRY(krc_storage_list(storage, &l, error));
+    int rc = 0;
     for (size_t i = 0; rc == 0 && i < l.count; i++)
         rc = walk_point_directory(&w, l.entries[i].name, error);
-    if (rc >= 0)
-        rc = find_oldest(storage, &l, oldest, error);
-    krc_listing_free(&l);
-    return rc;
+    return rc < 0 ? rc : find_oldest(storage, &l, oldest, error);
 }
 
 int krc_points_read_mark(struct krc_storage *storage, struct krc_point_mark *mark, krc_error *error)
@@ -338,26 +336,23 @@ static void thin_out(struct krc_point_catalog *s, struct krc_storage *storage,
 static int put_point(struct krc_point_catalog *s, struct krc_storage *storage,
                      const struct krc_saved_point *point, krc_error *error)
 {
-    char *text;
+    KRC_AUTO_PTR(free) char *text = NULL;
     if (point->id > KRC_LAST_POINT)
         return krc_fail(error, KRC_E_TOO_LARGE,
                         "cannot create a restore point, because the highest possible id is in use: "
                         "check this machine's clock, and remove %s/%s",
                         storage->location, krc_point_name(KRC_LAST_POINT).text);
-    int rc = krc_point_print(point, &text, error);
-    if (rc >= 0)
-        rc = storage->ops->put(storage, krc_point_name(point->id).text, krc_bytes_of(text),
+    KRC_TRY(krc_point_print(point, &text, error));
+    int rc = storage->ops->put(storage, krc_point_name(point->id).text, krc_bytes_of(text),
                                KRC_IF_ABSENT, error);
-    if (rc == 1) {
-        thin_out(s, storage, point);
-        krc_saved_point_free(&s->newest);
-        krc_saved_point_free(&s->last_added);
-        s->newest_id = point->id;
-        if ((rc = krc_point_parse(&s->newest, point->id, krc_bytes_of(text), error)) == 1)
-            rc = krc_point_parse(&s->last_added, point->id, krc_bytes_of(text), error);
-    }
-    free(text);
-    return rc;
+    if (rc != 1)
+        return rc;
+    thin_out(s, storage, point);
+    krc_saved_point_free(&s->newest);
+    krc_saved_point_free(&s->last_added);
+    s->newest_id = point->id;
+    rc = krc_point_parse(&s->newest, point->id, krc_bytes_of(text), error);
+    return rc == 1 ? krc_point_parse(&s->last_added, point->id, krc_bytes_of(text), error) : rc;
 }
 
 static int put_if_new(struct krc_point_catalog *s, struct krc_storage *storage,

@@ -6,6 +6,7 @@
 #include "backup/points/gone_topics.h"
 
 #include "backup/points/catalog.h"
+#include "util/cleanup.h"
 #include "util/crc64.h"
 #include "base/strbuf.h"
 #include "base/vec.h"
@@ -352,8 +353,9 @@ static int name_gone_hidden_topics(struct krc_strbuf *names, const struct krc_sa
 static int compare_with_point_before(struct krc_point_topics *p, struct krc_storage *storage,
                                      krc_error *error)
 {
-    struct krc_saved_point point = {0}, before = {0};
-    struct krc_strbuf names = {0};
+    KRC_AUTO(krc_saved_point_free) struct krc_saved_point point = {0};
+    KRC_AUTO(krc_saved_point_free) struct krc_saved_point before = {0};
+    KRC_AUTO(krc_strbuf_free) struct krc_strbuf names = {0};
     int rc = krc_point_try_logs(&point, storage, p[0].id, error);
     if (rc == 1)
         rc = krc_point_try_logs(&before, storage, p[1].id, error);
@@ -361,13 +363,11 @@ static int compare_with_point_before(struct krc_point_topics *p, struct krc_stor
         name_if_gone(&names, &before.logs[i], &point);
     if (rc == 1)
         rc = name_gone_hidden_topics(&names, &before, &point, storage, error);
-    if (rc >= 0 && (rc = krc_strbuf_check(&names, error)) >= 0 && names.buffer.len > 0 &&
-        (p->gone = strdup(krc_built(&names))) == NULL)
-        rc = krc_fail_nomem(error, names.buffer.len);
-    krc_strbuf_free(&names);
-    krc_saved_point_free(&point);
-    krc_saved_point_free(&before);
-    return rc;
+    KRC_TRY(rc);
+    KRC_TRY(krc_strbuf_check(&names, error));
+    if (names.buffer.len > 0 && (p->gone = strdup(krc_built(&names))) == NULL)
+        return krc_fail_nomem(error, names.buffer.len);
+    return KRC_OK;
 }
 
 int krc_mark_gone_topics(struct krc_point_topics *points, size_t count, struct krc_storage *storage,

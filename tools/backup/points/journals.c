@@ -14,6 +14,7 @@
 #include "consumer/private.h"
 #include "store_tables/losses.h"
 #include "store_tables/snapshot.h"
+#include "util/cleanup.h"
 
 enum { UNPROMPTED_MS = 60 * 1000 }; /* a member may die before it tells the group */
 
@@ -96,24 +97,23 @@ static int pass_journal_loss(void *arg, const struct krc_stored_loss *loss, krc_
 static int take_journal_state(struct krc_watched_journal *j, const struct krc_commit_object *c,
                               const char *group, krc_error *error)
 {
-    struct krc_store *store = NULL;
+    KRC_AUTO_PTR(krc_store_close) struct krc_store *store = NULL;
     struct krc_stored row;
     char cluster_id[256];
-    int rc = krc_store_open_in_memory(&store, c->storage->location, error);
-    if (rc >= 0 && (rc = krc_commit_restore(c, store, group, cluster_id, error)) >= 0 &&
-        (rc = krc_store_load(store, group, c->topic, c->partition, &row, error)) == 1) {
-        j->durable = (struct krc_durable){.history = row.history,
-                                          .topic_id = row.topic_id,
-                                          .to = row.offset,
-                                          .absent = row.account.absent,
-                                          .all_absent = row.account.absent,
-                                          .kept_from = row.account.from,
-                                          .plain_from = INT64_MAX};
-        j->epoch = j->valid_epoch = row.leader_epoch;
-        rc = krc_store_each_loss(store, pass_journal_loss, &j->durable, error);
-    }
-    krc_store_close(store);
-    return rc;
+    KRC_TRY(krc_store_open_in_memory(&store, c->storage->location, error));
+    KRC_TRY(krc_commit_restore(c, store, group, cluster_id, error));
+    int rc = krc_store_load(store, group, c->topic, c->partition, &row, error);
+    if (rc != 1)
+        return rc;
+    j->durable = (struct krc_durable){.history = row.history,
+                                      .topic_id = row.topic_id,
+                                      .to = row.offset,
+                                      .absent = row.account.absent,
+                                      .all_absent = row.account.absent,
+                                      .kept_from = row.account.from,
+                                      .plain_from = INT64_MAX};
+    j->epoch = j->valid_epoch = row.leader_epoch;
+    return krc_store_each_loss(store, pass_journal_loss, &j->durable, error);
 }
 
 static int read_journal_if_due(void *arg, size_t index, krc_error *error)
@@ -130,12 +130,11 @@ static int read_journal_if_due(void *arg, size_t index, krc_error *error)
                           group_offset != j->group_offset || now_ms - j->read_ms >= UNPROMPTED_MS;
     if (!(lags && may_have_moved) && !may_have_new_history(r->all, j, log))
         return KRC_OK;
+    KRC_AUTO(krc_commit_free)
     struct krc_commit_object c = krc_no_commit(r->storage, log->topic, log->partition);
-    int rc = krc_commit_read_published(&c, error);
-    if (rc >= 0 && c.number > 0)
-        rc = take_journal_state(j, &c, r->all->group, error);
-    krc_commit_free(&c);
-    KRC_TRY(rc);
+    KRC_TRY(krc_commit_read_published(&c, error));
+    if (c.number > 0)
+        KRC_TRY(take_journal_state(j, &c, r->all->group, error));
     j->read_ms = now_ms;
     j->group_offset = krc_least(group_offset, j->durable.to);
     return KRC_OK;

@@ -12,6 +12,7 @@
 #include "base/names.h"
 #include "base/uuid.h"
 #include "base/vec.h"
+#include "util/cleanup.h"
 
 struct krc_known_topic {
     const char *name;
@@ -69,15 +70,15 @@ int krc_known_topics_count(struct krc_known_topics *c, const struct krc_saved_po
 static int count_saved_topics(struct krc_known_topics *c, struct krc_storage *storage,
                               krc_error *error)
 {
+    KRC_AUTO(krc_listing_free)
     struct krc_listing l = {KRC_LIST_FILES, .prefix = KRC_SAVED_DIRECTORY "/"};
     char topic[KRC_TOPIC_NAME_MAX + 1];
-    int rc = krc_storage_list(storage, &l, error);
-    for (size_t i = 0; rc >= 0 && i < l.count; i++)
+    KRC_TRY(krc_storage_list(storage, &l, error));
+    for (size_t i = 0; i < l.count; i++)
         if (krc_topic_of_saved_name(l.entries[i].name, topic))
-            rc = count_topic(c, topic, error);
-    krc_listing_free(&l);
-    c->has_listed = rc >= 0;
-    return rc;
+            KRC_TRY(count_topic(c, topic, error));
+    c->has_listed = true;
+    return KRC_OK;
 }
 
 struct id_search {

@@ -9,6 +9,7 @@
 #include "backup/points/observer.h"
 #include "base/vec.h"
 #include "consumer/private.h"
+#include "util/cleanup.h"
 
 enum { DESCRIBED_TOGETHER = 500 };
 
@@ -26,19 +27,18 @@ int krc_point_ask_logs(krc *handle, const struct krc_saved_point *point, enum kr
 int krc_point_check_lacking(krc *handle, struct krc_saved_point *point,
                             const struct krc_saved_point *lacking, krc_error *error)
 {
-    struct krc_offset_query *ends;
+    KRC_AUTO_PTR(free) struct krc_offset_query *ends = NULL;
     if (lacking->log_count == 0)
         return KRC_OK;
-    int rc = krc_point_ask_logs(handle, lacking, KRC_HIGH_WATERMARK, &ends, error);
-    for (size_t i = 0; rc >= 0 && i < lacking->log_count; i++)
+    KRC_TRY(krc_point_ask_logs(handle, lacking, KRC_HIGH_WATERMARK, &ends, error));
+    for (size_t i = 0; i < lacking->log_count; i++)
         if (ends[i].offset > 0)
             krc_point_doubt_topic(
                 point, ends[i].topic, KRC_CURABLE,
                 "it lacks %s-%d, which has records but was not there when the backup "
                 "began; back up again",
                 ends[i].topic, (int)ends[i].partition);
-    free(ends);
-    return rc;
+    return KRC_OK;
 }
 
 /* ---- Settings -------------------------------------------------------------------------------- */
@@ -104,12 +104,11 @@ static int keep_described(void *arg, struct krc_description *described, krc_erro
 
 static int ask_log_starts(krc *handle, struct krc_saved_point *point, krc_error *error)
 {
-    struct krc_offset_query *starts;
-    int rc = krc_point_ask_logs(handle, point, KRC_LOG_START_OFFSET, &starts, error);
-    for (size_t i = 0; rc >= 0 && i < point->log_count; i++)
+    KRC_AUTO_PTR(free) struct krc_offset_query *starts = NULL;
+    KRC_TRY(krc_point_ask_logs(handle, point, KRC_LOG_START_OFFSET, &starts, error));
+    for (size_t i = 0; i < point->log_count; i++)
         point->logs[i].start = starts[i].offset;
-    free(starts);
-    return rc;
+    return KRC_OK;
 }
 
 /* Of the topics from the log `*next` on, as many as fit.  The first request shares its round trip with

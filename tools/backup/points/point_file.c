@@ -9,6 +9,7 @@
 #include "base/base64.h"
 #include "base/bytes.h"
 #include "base/json.h"
+#include "util/cleanup.h"
 #include "util/json_string.h"
 #include "base/uuid.h"
 #include "base/vec.h"
@@ -283,17 +284,16 @@ static int read_point_offsets(struct krc_saved_point *point, const struct krc_js
 int krc_point_parse(struct krc_saved_point *point, int64_t id, struct krc_bytes text,
                     krc_error *error)
 {
-    struct krc_json *root;
+    KRC_AUTO_PTR(krc_json_free) struct krc_json *root = NULL;
     if (!krc_seal_holds(text))
         return krc_fail(
             error, KRC_E_CORRUPT,
             "the checksum is wrong: the file is damaged; remove it, or use another point");
     KRC_TRY(krc_json_parse(&root, text, error));
-    int rc = read_point_head(point, root, id, error);
-    if (rc >= 0 && (rc = read_point_logs(point, root, error)) >= 0)
-        rc = read_point_offsets(point, root, (const char *)text.data, error);
-    krc_json_free(root);
-    return rc < 0 ? rc : 1;
+    KRC_TRY(read_point_head(point, root, id, error));
+    KRC_TRY(read_point_logs(point, root, error));
+    KRC_TRY(read_point_offsets(point, root, (const char *)text.data, error));
+    return 1;
 }
 
 int krc_point_load(struct krc_saved_point *point, struct krc_storage *storage, int64_t id,
@@ -355,16 +355,16 @@ static int check_point_end(struct krc_storage *storage, const char *name, krc_er
 static int parse_part(struct krc_saved_point *point, int64_t id, enum krc_point_part part,
                       struct krc_bytes text, krc_error *error)
 {
-    struct krc_json *root;
+    KRC_AUTO_PTR(krc_json_free) struct krc_json *root = NULL;
     KRC_TRY(krc_json_parse_prefix(&root, text, error));
-    int rc = root == NULL ? krc_fail(error, KRC_E_CORRUPT, "it is not a restore point file")
-                          : read_point_head(point, root, id, error);
-    if (rc >= 0 && part == KRC_POINT_LOGS)
-        rc = read_point_logs(point, root, error);
-    else if (rc >= 0 && krc_json_member(root, "configs") != NULL) /* they follow the topics */
-        rc = read_point_topics(point, root, error);
-    krc_json_free(root);
-    return rc < 0 ? rc : 1;
+    if (root == NULL)
+        return krc_fail(error, KRC_E_CORRUPT, "it is not a restore point file");
+    KRC_TRY(read_point_head(point, root, id, error));
+    if (part == KRC_POINT_LOGS)
+        KRC_TRY(read_point_logs(point, root, error));
+    else if (krc_json_member(root, "configs") != NULL) /* they follow the topics */
+        KRC_TRY(read_point_topics(point, root, error));
+    return 1;
 }
 
 int krc_point_load_part(struct krc_saved_point *point, struct krc_storage *storage, int64_t id,

@@ -12,6 +12,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "consumer/private.h"
+#include "util/cleanup.h"
 
 enum { ATTEMPTS_MAX = 100, ATTEMPTS_MS = 2000 };
 
@@ -85,17 +86,16 @@ static bool has_unexplained_offset(const struct taking *t)
 /* 1: no transaction that was seen can have moved a group since the first look. */
 static int have_groups_stayed(struct taking *t)
 {
-    krc_committed_list *now = NULL;
+    KRC_AUTO_PTR(krc_committed_list_free) krc_committed_list *now = NULL;
     const struct krc_committed *row;
-    int rc = fetch_point_offsets(t, &now);
+    KRC_TRY(fetch_point_offsets(t, &now));
     bool are_same = true;
-    for (size_t i = 0; rc >= 0 && are_same && (row = krc_committed_at(now, i)) != NULL; i++) {
+    for (size_t i = 0; are_same && (row = krc_committed_at(now, i)) != NULL; i++) {
         const struct krc_committed *then = krc_committed_match(t->fetched, row);
         are_same = is_own_offset(t, row) || !is_seen_offset(t, row) ||
                    (!row->is_pending && then != NULL && then->offset == row->offset);
     }
-    krc_committed_list_free(now);
-    return rc < 0 ? rc : are_same;
+    return are_same;
 }
 
 /* ---- Attempts -------------------------------------------------------------------------------- */

@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "consumer/private.h"
+#include "util/cleanup.h"
 
 enum {
     WAITING_ROWS_MAX = 600000, /* logs and offsets */
@@ -259,19 +260,18 @@ size_t krc_recorder_topic_changes(const struct krc_recorder *r)
 static int check_stable(struct krc_recorder *r, const struct krc_saved_point *point,
                         krc_error *error)
 {
-    struct krc_offset_query *stable;
+    KRC_AUTO_PTR(free) struct krc_offset_query *stable = NULL;
     krc *handle;
     KRC_TRY(krc_recorder_open_cluster(r, &handle, error));
-    int rc = krc_point_ask_logs(handle, point, KRC_LAST_STABLE_OFFSET, &stable, error);
-    for (size_t i = 0; rc >= 0 && i < point->log_count; i++)
+    KRC_TRY(krc_point_ask_logs(handle, point, KRC_LAST_STABLE_OFFSET, &stable, error));
+    for (size_t i = 0; i < point->log_count; i++)
         if (!point->logs[i].is_unseen && stable[i].offset < krc_log_needed_until(&point->logs[i]))
-            rc = krc_fail(
+            return krc_fail(
                 error, KRC_E_BUSY,
                 "no new restore point: it needs records of %s-%d that are behind the open "
                 "transaction at offset %lld; back up again when that has ended (see krc txns)",
                 stable[i].topic, (int)stable[i].partition, (long long)stable[i].offset);
-    free(stable);
-    return rc;
+    return KRC_OK;
 }
 
 int krc_recorder_await_stable(struct krc_recorder *r, krc_error *error)

@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/partition_map.h"
+#include "util/cleanup.h"
 
 #define FOUND_DAMAGE "krc verify has found damage, so run krc repair: %s"
 
@@ -49,18 +50,19 @@ static bool concerns_selection(const struct krc_finding *f, krc_restore_selects_
 /* krc status finds the other kinds by itself, and notices when a later run has cured them. */
 static int print_found_damage(struct krc_strbuf *head, const krc_findings *found, krc_error *error)
 {
-    struct krc_partition_map seen = {0};
-    int rc = KRC_OK;
-    for (size_t i = 0; rc >= 0 && found != NULL && i < found->count; i++) {
+    KRC_AUTO(krc_partition_map_free) struct krc_partition_map seen = {0};
+    for (size_t i = 0; found != NULL && i < found->count; i++) {
         struct krc_finding f = *krc_finding_at(found, i);
         f.topic = f.topic != NULL ? f.topic : "";
-        if ((f.kind == KRC_FOUND_FILE_DAMAGED || f.kind == KRC_FOUND_FILE_MISSING ||
-             f.kind == KRC_FOUND_MANIFEST_OUTDATED) &&
-            (rc = krc_partition_map_add(&seen, f.topic, f.partition, 0, error)) == 0)
+        if (f.kind != KRC_FOUND_FILE_DAMAGED && f.kind != KRC_FOUND_FILE_MISSING &&
+            f.kind != KRC_FOUND_MANIFEST_OUTDATED)
+            continue;
+        int was_seen = krc_partition_map_add(&seen, f.topic, f.partition, 0, error);
+        KRC_TRY(was_seen);
+        if (!was_seen)
             print_verified(head, &f);
     }
-    krc_partition_map_free(&seen);
-    return rc;
+    return KRC_OK;
 }
 
 /* A point needs all files below its end, so the first damaged range of each history decides. */
@@ -160,24 +162,24 @@ static int note_pruned(const struct krc_json *item, const struct krc_saved_point
 int krc_verified_report(struct krc_storage *storage, const struct krc_saved_point *newest,
                         const krc_options *options, krc_findings *findings, krc_error *error)
 {
-    struct krc_json *head;
+    KRC_AUTO_PTR(krc_json_free) struct krc_json *head = NULL;
     int rc = read_verified(storage, &head, error);
     const struct krc_json *item = rc > 0 ? krc_json_items(krc_json_member(head, "damage")) : NULL;
     if (rc == KRC_E_CORRUPT)
         rc = krc_report(findings, KRC_FOUND_RUN_FAILED, KRC_NOWHERE, error,
                         "%s/" KRC_VERIFIED " is damaged: run krc verify --save-result again",
                         storage->location);
-    for (; rc >= 0 && item != NULL; item = item->next) {
+    KRC_TRY(rc);
+    for (; item != NULL; item = item->next) {
         const struct krc_finding f = parse_verified(item);
         if (concerns_selection(&f, krc_options_cover, options))
-            rc = krc_report(findings, KRC_FOUND_RUN_FAILED, KRC_IN_PARTITION(f.topic, f.partition),
-                            error, FOUND_DAMAGE, f.message);
+            KRC_TRY(krc_report(findings, KRC_FOUND_RUN_FAILED,
+                               KRC_IN_PARTITION(f.topic, f.partition), error, FOUND_DAMAGE,
+                               f.message));
     }
-    for (item = krc_json_items(krc_json_member(head, "pruned")); rc >= 0 && item != NULL;
-         item = item->next)
-        rc = note_pruned(item, newest, options, findings, error);
-    krc_json_free(head);
-    return rc;
+    for (item = krc_json_items(krc_json_member(head, "pruned")); item != NULL; item = item->next)
+        KRC_TRY(note_pruned(item, newest, options, findings, error));
+    return KRC_OK;
 }
 
 int krc_verified_add_damage(struct krc_storage *storage, const krc_options *options,

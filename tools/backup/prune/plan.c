@@ -15,6 +15,7 @@
 #include "base/vec.h"
 #include "kafka/records/codec.h"
 #include "backup/points/origin.h"
+#include "util/cleanup.h"
 
 struct prune_planner {
     const struct krc_prune_request *request;
@@ -90,16 +91,14 @@ static bool needs_order(const struct prune_planner *p, const struct krc_manifest
 /* A row speaks only for the file that it describes.  A bucket's files are not fetched for this. */
 static int is_as_committed(const struct prune_planner *p, const struct krc_manifest_file *file)
 {
-    struct krc_buffer markers = {0};
+    KRC_AUTO(krc_buffer_free) struct krc_buffer markers = {0};
     const struct krc_stored_file *row = &file->row;
     if (file->storage == NULL)
         return 1;
     KRC_TRY(krc_check_interrupt(&p->request->config->interrupt, "pruning", p->error));
-    int rc = file->manifest->settings.has_segments ? krc_load_end_markers(file, &markers, p->error)
-                                                   : KRC_OK;
-    if (rc >= 0)
-        rc = file->size == row->bytes + (int64_t)markers.len;
-    krc_buffer_free(&markers);
+    if (file->manifest->settings.has_segments)
+        KRC_TRY(krc_load_end_markers(file, &markers, p->error));
+    int rc = file->size == row->bytes + (int64_t)markers.len;
     if (rc == 1 && !krc_storage_has(file->storage, KRC_HAS_SERVER))
         rc = krc_has_checksum(file->storage, file->name, row->bytes, row->checksum, p->error);
     if (rc == 0)

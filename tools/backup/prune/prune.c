@@ -10,6 +10,7 @@
 #include "archive/load.h"
 #include "base/clock.h"
 #include "consumer/config/findings.h"
+#include "util/cleanup.h"
 
 size_t krc_pruning_count(const krc_pruning *pruning)
 {
@@ -175,32 +176,28 @@ static int load_and_prune(const struct krc_prune_request *r, krc_pruning *result
                        !krc_location_has(r->archive, KRC_HAS_SERVER),
         .until_in = r->retention != NULL ? krc_retention_floor : NULL,
         .bounds = r->retention};
-    struct krc_manifest *m;
+    KRC_AUTO_PTR(krc_manifest_close) struct krc_manifest *m = NULL;
     KRC_TRY(krc_manifest_open_part(&m, r->archive, krc_config_get(r->config, "archive.store.file"),
                                    r->config, &scope, error));
-    int rc = prune_manifest(r, m, result, error);
-    if (rc >= 0 && !krc_option_number(r->options, KRC_OPTION_DRY_RUN))
-        rc = krc_prune_rows(r, m, error);
-    krc_manifest_close(m);
-    return rc < 0 ? rc : KRC_OK;
+    KRC_TRY(prune_manifest(r, m, result, error));
+    if (!krc_option_number(r->options, KRC_OPTION_DRY_RUN))
+        KRC_TRY(krc_prune_rows(r, m, error));
+    return KRC_OK;
 }
 
 /* The manifest is loaded after the points were listed, so that it has all that they need. */
 static int spare_good_points(const struct krc_prune_request *r, struct krc_retention *retention,
                              struct krc_storage *storage, krc_error *error)
 {
-    struct krc_manifest *m = NULL;
-    struct krc_damage_list damage = {0};
+    KRC_AUTO_PTR(krc_manifest_close) struct krc_manifest *m = NULL;
+    KRC_AUTO(krc_damage_free) struct krc_damage_list damage = {0};
     if (!r->trusts_files)
         KRC_TRY(krc_manifest_open(&m, r->archive, krc_config_get(r->config, "archive.store.file"),
                                   r->config, error));
     const struct krc_point_evidence evidence = {.damage = &damage, .manifest = m};
-    int rc = m != NULL ? krc_damage_add_listed(&damage, m, error) : KRC_OK;
-    if (rc >= 0)
-        rc = krc_retention_spare(retention, storage, &evidence, error);
-    krc_damage_free(&damage);
-    krc_manifest_close(m);
-    return rc;
+    if (m != NULL)
+        KRC_TRY(krc_damage_add_listed(&damage, m, error));
+    return krc_retention_spare(retention, storage, &evidence, error);
 }
 
 /* Without log starts, nothing shows which files the points need, so the points stay, too. */
@@ -234,7 +231,7 @@ static int find_retention(const struct krc_prune_request *r, struct krc_retentio
 
 static int prune_archive(struct krc_prune_request r, krc_pruning *result, krc_error *error)
 {
-    struct krc_retention retention = {0};
+    KRC_AUTO(krc_retention_free) struct krc_retention retention = {0};
     if (r.archive == NULL || r.archive[0] == '\0' || r.before_ms < 0)
         return krc_fail(error, KRC_E_INVALID,
                         "nothing to prune: name an archive, and a time after 1970");
@@ -252,11 +249,8 @@ static int prune_archive(struct krc_prune_request r, krc_pruning *result, krc_er
                         krc_option_label(r.options, KRC_OPTION_MISSING_ONLY),
                         krc_option_label(r.options, KRC_OPTION_IGNORE_POINTS));
     r.retention = &retention;
-    int rc = find_retention(&r, &retention, result, error);
-    if (rc >= 0)
-        rc = load_and_prune(&r, result, error);
-    krc_retention_free(&retention);
-    return rc;
+    KRC_TRY(find_retention(&r, &retention, result, error));
+    return load_and_prune(&r, result, error);
 }
 
 int krc_prune_as(const struct krc_prune_request *request, krc_pruning **pruning, krc_error *error)

@@ -8,6 +8,7 @@
 #include "backup/prune/rows.h"
 
 #include "consumer/config/config.h"
+#include "util/cleanup.h"
 
 enum { ROWS_PER_TRANSACTION = 10000 }; /* a running replay waits for each */
 
@@ -50,13 +51,12 @@ static int join_spent_rows(struct krc_store *store, const struct krc_manifest_hi
 int krc_prune_rows(const struct krc_prune_request *r, const struct krc_manifest *m,
                    krc_error *error)
 {
-    struct krc_store *store = NULL;
+    KRC_AUTO_PTR(krc_store_close) struct krc_store *store = NULL;
     if (m->origin != KRC_FROM_STORE || !m->is_own_store)
         return KRC_OK;
-    int rc =
-        krc_store_open_as_it_is(&store, m->path, KRC_STORE_EXISTING, &r->config->interrupt, error);
-    for (size_t i = 0; rc >= 0 && krc_store_is_archive(store) && i < m->history_count; i++)
-        rc = join_spent_rows(store, &m->histories[i], error);
-    krc_store_close(store);
-    return rc;
+    KRC_TRY(
+        krc_store_open_as_it_is(&store, m->path, KRC_STORE_EXISTING, &r->config->interrupt, error));
+    for (size_t i = 0; krc_store_is_archive(store) && i < m->history_count; i++)
+        KRC_TRY(join_spent_rows(store, &m->histories[i], error));
+    return KRC_OK;
 }

@@ -7,6 +7,7 @@
 
 #include "archive/commit.h"
 #include "base/bytes.h"
+#include "util/cleanup.h"
 
 static const struct krc_commit_progress unknown = {.end = -1, .records = -1};
 
@@ -14,15 +15,13 @@ static const struct krc_commit_progress unknown = {.end = -1, .records = -1};
 static int progress_with(const struct krc_manifest_history *h, size_t index,
                          struct krc_commit_progress *progress, krc_error *error)
 {
+    KRC_AUTO(krc_commit_free)
     struct krc_commit_object c = krc_no_commit(h->manifest->storage, h->topic, h->partition);
     *progress = unknown;
     if (krc_is_stand_in(&h->files[index]))
         return KRC_OK;
-    int rc = krc_commit_read(&c, h->files[index].span.last_commit, error);
-    if (rc >= 0)
-        rc = krc_commit_progress_of(&c, h->number, progress, error);
-    krc_commit_free(&c);
-    return rc;
+    KRC_TRY(krc_commit_read(&c, h->files[index].span.last_commit, error));
+    return krc_commit_progress_of(&c, h->number, progress, error);
 }
 
 int krc_bounds_of_file(const struct krc_manifest_history *h, size_t index,

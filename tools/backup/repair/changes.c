@@ -10,6 +10,7 @@
 
 #include "base/bytes.h"
 #include "output/targets/aside.h"
+#include "util/cleanup.h"
 
 int krc_repair_step(struct krc_repairing *r, struct krc_spot spot, const char *format, ...)
 {
@@ -35,20 +36,17 @@ static int pour_into(struct krc_file *file, struct krc_storage *from, const char
                      int64_t bytes, krc_error *error)
 {
     enum { PIECE_BYTES = 8 << 20 };
-    struct krc_buffer piece = {0};
-    int rc = KRC_OK;
-    for (int64_t at = 0; rc >= 0 && at < bytes; at += (int64_t)piece.len) {
+    KRC_AUTO(krc_buffer_free) struct krc_buffer piece = {0};
+    for (int64_t at = 0; at < bytes; at += (int64_t)piece.len) {
         piece.len = 0;
-        rc = from->ops->read_at(from, name, at, (size_t)krc_least(bytes - at, PIECE_BYTES), &piece,
-                                error);
-        if (rc >= 0 && piece.len == 0)
-            rc = krc_fail(error, KRC_E_IO, "%s/%s has changed during the repair: run it again",
-                          from->location, name);
-        if (rc >= 0)
-            rc = file->storage->ops->write(file, (struct krc_bytes){piece.data, piece.len}, error);
+        KRC_TRY(from->ops->read_at(from, name, at, (size_t)krc_least(bytes - at, PIECE_BYTES),
+                                   &piece, error));
+        if (piece.len == 0)
+            return krc_fail(error, KRC_E_IO, "%s/%s has changed during the repair: run it again",
+                            from->location, name);
+        KRC_TRY(file->storage->ops->write(file, (struct krc_bytes){piece.data, piece.len}, error));
     }
-    krc_buffer_free(&piece);
-    return rc;
+    return KRC_OK;
 }
 
 /* What a killed repair has begun under that name.  A failure only costs space. */
@@ -80,8 +78,8 @@ static int copy_as(enum krc_file_mode mode, struct krc_repairing *r, struct krc_
                    const char *name, int64_t bytes, const char *new_name)
 {
     struct krc_file file = {r->storage, .mode = mode};
-    struct krc_strbuf text = {0};
-    struct krc_json *receipt = NULL;
+    KRC_AUTO(krc_strbuf_free) struct krc_strbuf text = {0};
+    KRC_AUTO_PTR(krc_json_free) struct krc_json *receipt = NULL;
     if (!r->executes)
         return KRC_OK;
     if (bytes == 0)
@@ -90,12 +88,10 @@ static int copy_as(enum krc_file_mode mode, struct krc_repairing *r, struct krc_
     abandon_earlier_copies(r->storage, new_name);
     int rc = stage_copy(&file, from, name, bytes, &text, r->error);
     r->storage->ops->end(&file, rc < 0);
-    if (rc >= 0 && (rc = krc_json_parse(&receipt, krc_built_bytes(&text), r->error)) >= 0) {
-        file.receipt = receipt;
-        rc = r->storage->ops->publish(&file, r->error);
-    }
-    krc_json_free(receipt);
-    krc_strbuf_free(&text);
+    KRC_TRY(rc);
+    KRC_TRY(krc_json_parse(&receipt, krc_built_bytes(&text), r->error));
+    file.receipt = receipt;
+    rc = r->storage->ops->publish(&file, r->error);
     return rc <= KRC_PUBLISHED
                ? rc
                : krc_fail(

@@ -15,6 +15,7 @@
 #include "base/bytes.h"
 #include "base/vec.h"
 #include "consumer/config/config.h"
+#include "util/cleanup.h"
 
 struct history_walk {
     struct krc_repairing *r;
@@ -214,17 +215,13 @@ static void free_adoption(struct adoption *a)
 /* Its files begin before `limit`. */
 static int adopt(struct history_walk *w, const struct krc_unlisted_bounds *bounds, int64_t limit)
 {
-    struct adoption a = {0};
+    KRC_AUTO(free_adoption) struct adoption a = {0};
     const struct krc_entry *entry;
     int64_t offset;
-    int rc = KRC_OK;
     w->p->is_changed = true;
-    while (rc >= 0 && (entry = next_name(w, limit, &offset)) != NULL)
-        rc = scan_orphan(w, &a, entry, offset);
-    if (rc >= 0)
-        rc = place_orphans(w, &a, bounds);
-    free_adoption(&a);
-    return rc;
+    while ((entry = next_name(w, limit, &offset)) != NULL)
+        KRC_TRY(scan_orphan(w, &a, entry, offset));
+    return place_orphans(w, &a, bounds);
 }
 
 static int set_unknown_files_aside(struct history_walk *w, int64_t before)
@@ -427,19 +424,18 @@ static int mend_listed_file(struct history_walk *w, size_t index, struct file_ch
 static int mend_listed_files(struct history_walk *w)
 {
     size_t count = w->h->listed->file_count;
-    struct file_checks c = {w, calloc(count + 1, sizeof *c.results)};
-    if (c.results == NULL)
-        return krc_fail_nomem(w->r->error, count * sizeof *c.results);
-    int rc = krc_storage_run_each(w->r->storage, count, check_listed_file, &c, w->r->error);
-    for (size_t i = 0; rc >= 0 && i < count; i++) {
+    KRC_AUTO_PTR(free) struct file_check *results = calloc(count + 1, sizeof *results);
+    struct file_checks c = {w, results};
+    if (results == NULL)
+        return krc_fail_nomem(w->r->error, count * sizeof *results);
+    KRC_TRY(krc_storage_run_each(w->r->storage, count, check_listed_file, &c, w->r->error));
+    for (size_t i = 0; i < count; i++) {
         const struct krc_manifest_file *file = &w->h->listed->files[i];
-        rc = set_unknown_files_aside(w, file->row.first_offset);
-        if (rc >= 0)
-            rc = krc_is_stand_in(file) ? mend_unlisted_files(w, &i)
-                                       : mend_listed_file(w, i, c.results[i]);
+        KRC_TRY(set_unknown_files_aside(w, file->row.first_offset));
+        KRC_TRY(krc_is_stand_in(file) ? mend_unlisted_files(w, &i)
+                                      : mend_listed_file(w, i, results[i]));
     }
-    free(c.results);
-    return rc;
+    return KRC_OK;
 }
 
 /* ---- Histories ------------------------------------------------------------------------------- */

@@ -4,6 +4,8 @@
  */
 #include "backup/repair/filtered_storage.h"
 
+#include "util/cleanup.h"
+
 struct filtered_storage {
     struct krc_storage base;
     struct krc_storage_ops ops;
@@ -19,15 +21,15 @@ static void close_filtered(struct krc_storage *s)
 static int list_unhidden(struct krc_storage *storage, struct krc_listing *listing, krc_error *error)
 {
     const struct filtered_storage *s = (struct filtered_storage *)storage;
+    KRC_AUTO(krc_listing_free)
     struct krc_listing all = {listing->kind, listing->prefix, .after = listing->after};
     if (listing->enough > 0)
         all.enough = listing->enough + s->hidden->count;
-    int rc = krc_storage_list(s->behind, &all, error);
-    for (size_t i = 0; rc >= 0 && i < all.count; i++)
+    KRC_TRY(krc_storage_list(s->behind, &all, error));
+    for (size_t i = 0; i < all.count; i++)
         if (krc_listing_find(s->hidden, all.entries[i].name) == NULL)
-            rc = krc_listing_add(listing, all.entries[i], error);
-    krc_listing_free(&all);
-    return rc;
+            KRC_TRY(krc_listing_add(listing, all.entries[i], error));
+    return KRC_OK;
 }
 
 static int stat_unhidden(struct krc_storage *storage, const char *name, int64_t *bytes,

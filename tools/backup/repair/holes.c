@@ -12,6 +12,7 @@
 #include "backup/repair/scan.h"
 #include "backup/repair/source.h"
 #include "base/bytes.h"
+#include "util/cleanup.h"
 
 static struct krc_spot spot_of_hole(const struct krc_hole *hole)
 {
@@ -51,18 +52,16 @@ static int clear_hole(const struct krc_hole *hole)
 static int fill_from_commit(struct krc_repairing *r, const struct krc_hole *hole)
 {
     const struct krc_stored_file *row = &hole->file->row;
+    KRC_AUTO(krc_commit_free)
     struct krc_commit_object c = krc_no_commit(r->manifest->storage, row->topic, row->partition);
-    struct krc_buffer content = {0};
-    int rc = krc_commit_read(&c, hole->file->span.last_commit, r->error);
-    if (rc >= 0)
-        rc = krc_carried_read(&c, row, &content, r->error);
-    bool is_carried = rc == 1;
-    if (is_carried && (rc = clear_hole(hole)) >= 0 && r->executes)
-        rc = krc_carried_put(r->storage, row, &content, r->error);
-    krc_buffer_free(&content);
-    krc_commit_free(&c);
-    if (rc < 0 || !is_carried)
+    KRC_AUTO(krc_buffer_free) struct krc_buffer content = {0};
+    KRC_TRY(krc_commit_read(&c, hole->file->span.last_commit, r->error));
+    int rc = krc_carried_read(&c, row, &content, r->error);
+    if (rc != 1)
         return rc;
+    KRC_TRY(clear_hole(hole));
+    if (r->executes)
+        KRC_TRY(krc_carried_put(r->storage, row, &content, r->error));
     KRC_TRY(krc_mended_add_row(r, hole->history, *row));
     KRC_TRY(krc_repair_step(r, spot_of_hole(hole), "put %s back, from the copy in its commit",
                             krc_repair_path(r, row->name).text));
@@ -149,7 +148,7 @@ static int has_epochs_of_points(struct krc_repairing *r, const struct krc_hole *
                                 const struct krc_second_reading *x)
 {
     const struct krc_epoch_bound *bound = hole->history->points.epochs;
-    struct krc_second_reading part = {0};
+    KRC_AUTO(krc_reread_free) struct krc_second_reading part = {0};
     int64_t from = x->history->account.from;
     while (bound != NULL && bound->next != NULL && bound->until < hole->offsets.to)
         bound = bound->next;
@@ -157,11 +156,8 @@ static int has_epochs_of_points(struct krc_repairing *r, const struct krc_hole *
         return 1;
     if (bound->until >= hole->offsets.to)
         return ends_within_epoch(r, x, bound->epoch);
-    int rc = krc_reread(&part, r, hole->history, (struct krc_offset_range){from, bound->until});
-    if (rc >= 0)
-        rc = ends_within_epoch(r, &part, bound->epoch);
-    krc_reread_free(&part);
-    return rc;
+    KRC_TRY(krc_reread(&part, r, hole->history, (struct krc_offset_range){from, bound->until}));
+    return ends_within_epoch(r, &part, bound->epoch);
 }
 
 /* Collects the evidence about a second reading of the hole.  Returns enum krc_identity. */

@@ -13,6 +13,7 @@
 #include "consumer/source/history.h"
 #include "store_tables/snapshot.h"
 #include "store_tables/sinks.h"
+#include "util/cleanup.h"
 
 struct journal_writing {
     struct krc_repairing *r;
@@ -127,32 +128,31 @@ static void print_all_files(const struct krc_mended_partition *p, struct krc_str
 }
 
 /* A journal that begins with commit 2 has no origin, as the records of expiry of a store have none. */
-static int append_description(struct journal_writing *w, const struct krc_mended_partition *p,
-                              struct krc_commit_object *c)
+static int append_description(struct journal_writing *w, const struct krc_mended_partition *p)
 {
     krc_error *error = w->r->error;
+    KRC_AUTO(krc_commit_free)
+    struct krc_commit_object c = krc_no_commit(w->r->storage, p->topic, p->partition);
     uint64_t owner;
-    KRC_TRY(krc_commit_read_newest(c, error));
-    if (c->number > p->last_commit)
+    KRC_TRY(krc_commit_read_newest(&c, error));
+    if (c.number > p->last_commit)
         return krc_fail(error, KRC_E_BUSY,
                         "a backup has written to %s during the repair: stop it, and repair again",
-                        c->storage->location);
-    KRC_TRY(replace_state(w, p, c));
+                        c.storage->location);
+    KRC_TRY(replace_state(w, p, &c));
     KRC_TRY(krc_random_seed(&owner, error));
-    snprintf(c->owner, sizeof c->owner, "%016llx", (unsigned long long)owner);
-    c->number = krc_greatest(p->last_commit, 1);
-    c->version = w->version;
-    c->settings = &w->settings;
-    print_all_files(p, &c->files);
-    return krc_commit_append(c, KRC_FILES_PUBLISHED, error);
+    snprintf(c.owner, sizeof c.owner, "%016llx", (unsigned long long)owner);
+    c.number = krc_greatest(p->last_commit, 1);
+    c.version = w->version;
+    c.settings = &w->settings;
+    print_all_files(p, &c.files);
+    return krc_commit_append(&c, KRC_FILES_PUBLISHED, error);
 }
 
 static int describe_anew(struct journal_writing *w, const struct krc_mended_partition *p)
 {
-    struct krc_commit_object c = krc_no_commit(w->r->storage, p->topic, p->partition);
-    int rc = w->r->executes ? append_description(w, p, &c) : KRC_OK;
-    krc_commit_free(&c);
-    KRC_TRY(rc);
+    if (w->r->executes)
+        KRC_TRY(append_description(w, p));
     return krc_repair_step(w->r, KRC_IN_PARTITION(p->topic, p->partition),
                            "%s the list of the files of %s-%d", krc_rebuilding(w->r), p->topic,
                            (int)p->partition);

@@ -14,6 +14,7 @@
 #include "base/bytes.h"
 #include "store_tables/snapshot.h"
 #include "store_tables/sinks.h"
+#include "util/cleanup.h"
 
 /* ---- Single objects -------------------------------------------------------------------------- */
 
@@ -29,16 +30,12 @@ static int check_sealed(struct krc_storage *s, const char *name, krc_error *erro
 
 static int check_commit(struct krc_storage *s, const char *name, krc_error *error)
 {
-    struct krc_commit_object c;
-    struct krc_json *files = NULL;
+    KRC_AUTO(krc_commit_free) struct krc_commit_object c = {0};
+    KRC_AUTO_PTR(krc_json_free) struct krc_json *files = NULL;
     if (!krc_commit_parse_name(&c, s, name) || c.number == 0)
         return strchr(name + strlen(KRC_COMMITS), '/') != NULL ? KRC_E_CORRUPT : KRC_OK;
-    int rc = krc_commit_read(&c, c.number, error);
-    if (rc >= 0)
-        rc = krc_commit_files(&c, &files, error);
-    krc_json_free(files);
-    krc_commit_free(&c);
-    return rc;
+    KRC_TRY(krc_commit_read(&c, c.number, error));
+    return krc_commit_files(&c, &files, error);
 }
 
 static int check_point_file(struct krc_storage *s, int64_t id, krc_error *error)
@@ -196,26 +193,22 @@ static int load_filtered_manifest(struct krc_repairing *r, const char *store)
 
 static int copy_settings(struct krc_repairing *r, const char *store)
 {
-    struct krc_store *own = NULL;
-    struct krc_strbuf text = {0};
-    struct krc_json *settings = NULL;
+    KRC_AUTO_PTR(krc_store_close) struct krc_store *own = NULL;
+    KRC_AUTO(krc_strbuf_free) struct krc_strbuf text = {0};
+    KRC_AUTO_PTR(krc_json_free) struct krc_json *settings = NULL;
     krc_build(&text, "{");
     int rc = krc_archive_open_settings(&own, r->manifest->storage, store, r->config, r->error);
+    KRC_TRY(rc);
     if (rc == 0)
-        rc = krc_fail(r->error, KRC_E_UNSUPPORTED,
-                      "%s is an uploaded copy of a backup directory with " KRC_STORE_NAME
-                      ": download it, and repair the local copy",
-                      r->storage->location);
-    if (rc >= 0)
-        rc = krc_snapshot_take(own, NULL, &text, r->error);
+        return krc_fail(r->error, KRC_E_UNSUPPORTED,
+                        "%s is an uploaded copy of a backup directory with " KRC_STORE_NAME
+                        ": download it, and repair the local copy",
+                        r->storage->location);
+    KRC_TRY(krc_snapshot_take(own, NULL, &text, r->error));
     krc_build(&text, "}");
-    if (rc >= 0 && (rc = krc_strbuf_check(&text, r->error)) >= 0 &&
-        (rc = krc_json_parse(&settings, krc_built_bytes(&text), r->error)) >= 0)
-        rc = krc_snapshot_restore(r->store, NULL, settings, r->error);
-    krc_json_free(settings);
-    krc_strbuf_free(&text);
-    krc_store_close(own);
-    return rc;
+    KRC_TRY(krc_strbuf_check(&text, r->error));
+    KRC_TRY(krc_json_parse(&settings, krc_built_bytes(&text), r->error));
+    return krc_snapshot_restore(r->store, NULL, settings, r->error);
 }
 
 /* The extension of the segments; NULL: there are none. */

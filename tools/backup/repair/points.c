@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "store_tables/snapshot.h"
 #include "store_tables/sinks.h"
+#include "util/cleanup.h"
 
 typedef int sound_point_fn(struct krc_repairing *r, struct krc_saved_point *point, bool is_newest);
 
@@ -37,17 +38,16 @@ static int each_sound_point(struct krc_repairing *r, sound_point_fn *each)
  * the commits name several clusters, the archive has none. */
 static int has_lost_its_move(struct krc_repairing *r, const struct krc_mended_partition *p)
 {
+    KRC_AUTO(krc_commit_free)
     struct krc_commit_object c = krc_no_commit(r->manifest->storage, p->topic, p->partition);
-    struct krc_store *rows = NULL;
+    KRC_AUTO_PTR(krc_store_close) struct krc_store *rows = NULL;
     const char *now = "";
     char then[256] = "";
-    int rc = krc_commit_read_newest(&c, r->error);
-    if (rc >= 0 && (rc = krc_store_open_in_memory(&rows, r->storage->location, r->error)) >= 0 &&
-        (rc = krc_commit_restore(&c, rows, "default", then, r->error)) >= 0)
-        rc = krc_store_get_setting(r->store, "cluster.id", &now, r->error);
-    krc_store_close(rows);
-    krc_commit_free(&c);
-    return rc < 0 ? rc : *then != '\0' && strcmp(then, now) != 0;
+    KRC_TRY(krc_commit_read_newest(&c, r->error));
+    KRC_TRY(krc_store_open_in_memory(&rows, r->storage->location, r->error));
+    KRC_TRY(krc_commit_restore(&c, rows, "default", then, r->error));
+    KRC_TRY(krc_store_get_setting(r->store, "cluster.id", &now, r->error));
+    return *then != '\0' && strcmp(then, now) != 0;
 }
 
 /* A history that continues in another cluster gets that topic's id, and earlier points lose the old one. */
@@ -172,18 +172,15 @@ static int doubt_if_hit(struct krc_repairing *r, struct krc_saved_point *point, 
                                                 .find = find_mended_log, r};
     const struct krc_point_name name = krc_point_name(point->id);
     size_t known = point->doubt_count;
-    char *text;
+    KRC_AUTO_PTR(free) char *text = NULL;
     (void)is_newest;
     if (krc_judge_point(point, &evidence, doubt_lost_records, point))
         return krc_fail_nomem(r->error, sizeof *point->doubts);
     if (point->doubt_count == known)
         return 0;
     const char *first = point->doubts[known].topic;
-    int rc = krc_point_print(point, &text, r->error);
-    if (rc >= 0)
-        rc = krc_repair_put(r, name.text, krc_bytes_of(text));
-    free(text);
-    KRC_TRY(rc);
+    KRC_TRY(krc_point_print(point, &text, r->error));
+    KRC_TRY(krc_repair_put(r, name.text, krc_bytes_of(text)));
     KRC_TRY(krc_repair_step(r, KRC_IN_TOPIC(first, .file = krc_repair_path(r, name.text).text),
                             "put a note into point %lld that it lacks records of topic %s",
                             (long long)point->id, first));
@@ -282,18 +279,16 @@ static int print_from_point(const struct krc_saved_point *point, const struct kr
 static int restore_saved_file(struct krc_repairing *r, const struct krc_saved_point *point,
                               const struct krc_point_log *log)
 {
-    char name[KRC_FILE_NAME_MAX], *text = NULL;
+    char name[KRC_FILE_NAME_MAX];
+    KRC_AUTO_PTR(free) char *text = NULL;
     const size_t *at = krc_partition_map_find(&r->by_name, log->topic, log->partition);
     if (at == NULL || !r->partitions[*at].lacks_saved_file || log->partitions == 0 ||
         krc_point_settings(point, log) == NULL)
         return KRC_OK;
     r->partitions[*at].lacks_saved_file = false;
     snprintf(name, sizeof name, KRC_SAVED_NAME, log->topic);
-    int rc = print_from_point(point, log, &text, r->error);
-    if (rc >= 0)
-        rc = krc_repair_put(r, name, krc_bytes_of(text));
-    free(text);
-    KRC_TRY(rc);
+    KRC_TRY(print_from_point(point, log, &text, r->error));
+    KRC_TRY(krc_repair_put(r, name, krc_bytes_of(text)));
     return krc_repair_step(r, KRC_IN_TOPIC(log->topic, .file = krc_repair_path(r, name).text),
                            "%s %s from point %lld", krc_rebuilding(r),
                            krc_repair_path(r, name).text, (long long)point->id);

@@ -9,6 +9,7 @@
 #include "backup/points/verified.h"
 #include "backup/repair/repair.h"
 #include "base/clock.h"
+#include "util/cleanup.h"
 
 /* The repair has reported its losses, so the next run does not fail for them. */
 static int tally_losses(const struct krc_repairing *r, struct krc_run_record *record)
@@ -124,21 +125,19 @@ static bool has_new_damage(const struct krc_repairing *r)
 
 int krc_repair_record(struct krc_repairing *r)
 {
-    struct krc_run_record record;
+    KRC_AUTO(krc_run_record_free) struct krc_run_record record = {0};
     int rc = krc_run_record_read(&record, r->storage, r->error);
+    KRC_TRY(rc);
     if (rc > 0 && (r->steps > 0 || has_new_damage(r) || record.damage.count > 0 ||
                    krc_repair_failure(r) != NULL))
-        rc = update_run_record(r, &record);
-    if (rc >= 0 && record.failure[0] != '\0' && record.damage.count == 0 &&
-        krc_repair_failure(r) == NULL)
-        rc = KRC_REPAIR_FINDS(
+        KRC_TRY(update_run_record(r, &record));
+    if (record.failure[0] != '\0' && record.damage.count == 0 && krc_repair_failure(r) == NULL)
+        KRC_TRY(KRC_REPAIR_FINDS(
             r, NOTE, KRC_NOWHERE,
-            "back up next: until a run succeeds, krc status repeats why the last one failed");
-    krc_run_record_free(&record);
-    if (rc >= 0 && krc_repair_failure(r) == NULL &&
-        krc_listing_find(&r->listing, KRC_VERIFIED) != NULL)
-        rc = krc_verified_save(
+            "back up next: until a run succeeds, krc status repeats why the last one failed"));
+    if (krc_repair_failure(r) == NULL && krc_listing_find(&r->listing, KRC_VERIFIED) != NULL)
+        return krc_verified_save(
             r->storage, &(struct krc_verified_change){krc_options_cover, .selection = r->options},
             r->error);
-    return rc;
+    return KRC_OK;
 }

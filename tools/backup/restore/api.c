@@ -10,6 +10,7 @@
 #include "scan/derive.h"
 #include "consumer/config/findings.h"
 #include "consumer/private.h"
+#include "util/cleanup.h"
 
 /* ---- Results --------------------------------------------------------------------------------- */
 
@@ -104,15 +105,14 @@ static int connect_to_target(krc_restore *r)
         {"skip.corrupt.batches", "false"}, {"auto.offset.reset", "none"},
         {"retry.backoff.ms", "2"},         {"fetch.max.wait.ms", "10"},
         {"buffered.max.bytes", "8388608"}, {0}};
-    krc_config *config;
-    int rc = krc_config_derive(&config, r->config, overrides, r->error);
+    KRC_AUTO_PTR(krc_config_free) krc_config *config = NULL;
+    KRC_TRY(krc_config_derive(&config, r->config, overrides, r->error));
     /* A fixed buffer would limit what a connection carries in a round trip. */
-    if (rc >= 0 && !krc_config_given(config, "send.buffer.bytes"))
-        rc = krc_config_set(config, "send.buffer.bytes", "-1", r->error);
-    if (rc >= 0 && (rc = krc_open_for_tool(&r->logs, config, r->error)) >= 0)
-        r->client = r->logs->client;
-    krc_config_free(config);
-    return rc;
+    if (!krc_config_given(config, "send.buffer.bytes"))
+        KRC_TRY(krc_config_set(config, "send.buffer.bytes", "-1", r->error));
+    KRC_TRY(krc_open_for_tool(&r->logs, config, r->error));
+    r->client = r->logs->client;
+    return KRC_OK;
 }
 
 /* A program may keep a restore for long, and free its statistics or its callbacks' data before. */

@@ -5,6 +5,7 @@
 #include "backup/restore/settings.h"
 #include "backup/restore/standby.h"
 #include "scan/scan.h"
+#include "util/cleanup.h"
 
 struct comparison {
     krc_restore *r;
@@ -201,6 +202,7 @@ enum { LISTED_MAX = 2048, LISTED_KINDS = KRC_HIGH_WATERMARK + 1 };
 /* A partition with an error is asked again alone, which reports it. */
 static int list_chosen_logs(krc_restore *r, struct krc_restore_partition **chosen, size_t count)
 {
+    KRC_AUTO_PTR(free)
     struct krc_offset_query *queries = calloc(count, LISTED_KINDS * sizeof *queries);
     if (queries == NULL)
         return krc_fail_nomem(r->error, count * LISTED_KINDS * sizeof *queries);
@@ -209,8 +211,8 @@ static int list_chosen_logs(krc_restore *r, struct krc_restore_partition **chose
         queries[i] = (struct krc_offset_query){row->to_topic, row->partition,
                                                .kind = (enum krc_offset_kind)(i % LISTED_KINDS)};
     }
-    int rc = krc_list_offsets(r->logs, queries, count * LISTED_KINDS, r->error);
-    for (size_t i = 0; rc >= 0 && i < count; i++) {
+    KRC_TRY(krc_list_offsets(r->logs, queries, count * LISTED_KINDS, r->error));
+    for (size_t i = 0; i < count; i++) {
         const struct krc_offset_query *q = &queries[i * LISTED_KINDS];
         chosen[i]->listed = (struct krc_log_offsets){q[KRC_LOG_START_OFFSET].offset,
                                                      q[KRC_LAST_STABLE_OFFSET].offset,
@@ -219,8 +221,7 @@ static int list_chosen_logs(krc_restore *r, struct krc_restore_partition **chose
         for (int kind = 0; kind < LISTED_KINDS; kind++)
             chosen[i]->is_listed &= q[kind].error.code == KRC_OK;
     }
-    free(queries);
-    return rc;
+    return KRC_OK;
 }
 
 int krc_restore_list_logs(krc_restore *r, struct krc_restore_topic *topics, size_t count,

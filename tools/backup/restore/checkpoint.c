@@ -27,6 +27,7 @@
 #include "base/vec.h"
 #include "store/store.h"
 #include "store_tables/sinks.h"
+#include "util/cleanup.h"
 
 enum { CHECKPOINT_FIELDS = 15 };
 
@@ -527,7 +528,7 @@ static int put_mappings(krc_restore *r, struct krc_restore_partition *p,
 static int put_checkpoint(krc_restore *r, const char *topic, struct krc_input_part *part)
 {
     const struct krc_point_log *now = withheld(&r->backup, part);
-    struct krc_strbuf text = {0};
+    KRC_AUTO(krc_strbuf_free) struct krc_strbuf text = {0};
     int64_t *fields[CHECKPOINT_FIELDS];
     checkpoint_fields(part, fields);
     for (int i = 0; i < CHECKPOINT_FIELDS; i++)
@@ -535,12 +536,10 @@ static int put_checkpoint(krc_restore *r, const char *topic, struct krc_input_pa
     for (size_t i = 0; i < now->later_count; i++)
         krc_build(&text, " %lld %lld", (long long)now->later[i].producer,
                   (long long)now->later[i].from);
-    int rc = krc_strbuf_check(&text, r->error);
-    if (rc >= 0)
-        rc = krc_store_set_setting(r->store, checkpoint_key(topic, part, "trail", 0).text,
-                                   krc_built(&text), r->error);
-    krc_strbuf_free(&text);
-    return rc < 0 ? rc : krc_store_set_setting(r->store, "trails", "yes", r->error);
+    KRC_TRY(krc_strbuf_check(&text, r->error));
+    KRC_TRY(krc_store_set_setting(r->store, checkpoint_key(topic, part, "trail", 0).text,
+                                  krc_built(&text), r->error));
+    return krc_store_set_setting(r->store, "trails", "yes", r->error);
 }
 
 int krc_restore_save_checkpoint(krc_restore *r, const struct krc_restore_topic *t,

@@ -14,6 +14,7 @@
 #include "base/vec.h"
 #include "consumer/source/places.h"
 #include "kafka/logdir/log.h"
+#include "util/cleanup.h"
 
 /* A broker's log may begin anywhere, but no retention removes the first files of an archive. */
 static int report_lacking_manifest(struct krc_restore_input *b, const struct krc_log_place *place,
@@ -123,15 +124,14 @@ static int by_partition_of_place(const void *left, const void *right)
 /* Unlike a reader's list, this one may have a partition several times. */
 static int find_all_replicas(struct krc_restore_input *b, krc_error *error)
 {
-    struct krc_log_places *all = &b->places, found;
+    struct krc_log_places *all = &b->places;
     for (size_t i = 0; i < b->archives->other_count; i++) {
+        KRC_AUTO(krc_places_close) struct krc_log_places found = {0};
         int rc = krc_places_open_directories(&found, &b->archives->others[i], 1, b->config, error);
         if (rc == KRC_E_NOT_FOUND)
             krc_archives_explain_others(b->archives, error);
-        if (rc >= 0)
-            rc = move_places(all, &found, error);
-        krc_places_close(&found);
         KRC_TRY(rc);
+        KRC_TRY(move_places(all, &found, error));
     }
     for (size_t i = 0; i < all->count; i++)
         all->list[i].has_remote_storage = all->has_remote_storage;

@@ -22,6 +22,7 @@
 #include "base/bytes.h"
 #include "base/files.h"
 #include "base/utf8.h"
+#include "util/cleanup.h"
 #include "util/heap.h"
 
 struct descriptor {
@@ -320,26 +321,23 @@ static int add_if_records(struct inputs *all, struct input in, krc_error *error)
 static int add_tree(struct inputs *all, struct input tree, krc_error *error)
 {
     char path[PATH_MAX];
-    struct krc_listing listing = {KRC_LIST_FILES, .prefix = ""};
-    struct krc_storage *storage = NULL;
-    int rc = krc_storage_open_directory(&storage, tree.path, error);
-    if (rc >= 0)
-        rc = krc_storage_list(storage, &listing, error);
+    KRC_AUTO_PTR(krc_storage_close) struct krc_storage *storage = NULL;
+    KRC_AUTO(krc_listing_free) struct krc_listing listing = {KRC_LIST_FILES, .prefix = ""};
+    KRC_TRY(krc_storage_open_directory(&storage, tree.path, error));
+    KRC_TRY(krc_storage_list(storage, &listing, error));
     bool has_jsonl = has_any_jsonl(&listing);
-    for (size_t i = 0; rc >= 0 && i < listing.count; i++) {
+    for (size_t i = 0; i < listing.count; i++) {
         const struct krc_entry *entry = &listing.entries[i];
         snprintf(path, sizeof path, "%s/%s", tree.path, entry->name);
         const struct input in = {path, .is_base64 = tree.is_base64};
         if (krc_archives_identify(all->backup->archives, entry) != NULL)
             continue;
         if (has_jsonl_name(entry->name))
-            rc = add_file(all, in, error);
+            KRC_TRY(add_file(all, in, error));
         else if (krc_may_be_dump(entry->name))
-            rc = (has_jsonl ? add_if_records : add_file)(all, in, error);
+            KRC_TRY((has_jsonl ? add_if_records : add_file)(all, in, error));
     }
-    krc_listing_free(&listing);
-    krc_storage_close(storage);
-    return rc;
+    return KRC_OK;
 }
 
 /* `ended` has no more lines, and `next` has the next one.  Only a replay's files should join. */

@@ -12,6 +12,7 @@
 
 #include "backup/restore/own_point.h"
 #include "backup/restore/settings.h"
+#include "util/cleanup.h"
 #include "util/crc64.h"
 #include "base/strbuf.h"
 #include "store/store.h"
@@ -188,7 +189,7 @@ static void build_setting_lines(struct krc_strbuf *text, const struct krc_topic_
 /* A run that does not configure the topic passes on what the earlier runs have stored. */
 static int put_topic_row(krc_restore *r, const struct krc_restore_topic *t)
 {
-    struct krc_strbuf text = {0};
+    KRC_AUTO(krc_strbuf_free) struct krc_strbuf text = {0};
     bool configures = t->converges || krc_restore_creates(t);
     krc_build(&text, "%s %s %d", krc_letters_of(&t->facts.id).text,
               krc_letters_of(&t->partitions->part->topic_id).text,
@@ -196,11 +197,8 @@ static int put_topic_row(krc_restore *r, const struct krc_restore_topic *t)
     build_setting_lines(&text, configures ? &t->wanted : &t->earlier.wanted);
     if (!t->is_configured)
         build_setting_lines(&text, &t->dropped);
-    int rc = krc_strbuf_check(&text, r->error);
-    if (rc >= 0)
-        rc = krc_store_set_setting(r->store, topic_key(t).text, krc_built(&text), r->error);
-    krc_strbuf_free(&text);
-    return rc;
+    KRC_TRY(krc_strbuf_check(&text, r->error));
+    return krc_store_set_setting(r->store, topic_key(t).text, krc_built(&text), r->error);
 }
 
 int krc_restore_record_topics(krc_restore *r)

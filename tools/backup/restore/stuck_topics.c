@@ -7,6 +7,7 @@
 #include "backup/restore/stuck_topics.h"
 
 #include "backup/restore/settings.h"
+#include "util/cleanup.h"
 
 static int by_topic_name(const void *name, const void *topic)
 {
@@ -51,21 +52,6 @@ static int report_again(krc_restore *r, const struct krc_finding *f)
     if (t != NULL && t->is_stuck && (stops_topic(f) || f->severity < KRC_FINDING_INCOMPLETE))
         return KRC_OK;
     return krc_report(&r->findings, (enum krc_found)f->kind, spot, r->error, "%s", f->message);
-}
-
-static int rewrite_findings(krc_restore *r, const krc_findings *before)
-{
-    const struct krc_finding *f;
-    for (size_t i = 0; (f = krc_finding_at(before, i)) != NULL; i++) {
-        struct krc_restore_topic *t = topic_of_finding(r, f);
-        if (t != NULL && !t->is_stuck && stops_topic(f)) {
-            t->is_stuck = true;
-            KRC_TRY(name_stuck_topic(r, t, f));
-        }
-    }
-    for (size_t i = 0; (f = krc_finding_at(before, i)) != NULL; i++)
-        KRC_TRY(report_again(r, f));
-    return KRC_OK;
 }
 
 /* ---- The plan -------------------------------------------------------------------------------- */
@@ -115,12 +101,20 @@ int krc_restore_leave_stuck_topics(krc_restore *r)
 {
     if (!krc_restore_conflicts_with_target(r))
         return KRC_OK;
-    struct krc_findings before = r->findings;
+    KRC_AUTO(krc_findings_clear) struct krc_findings before = r->findings;
     r->findings = (struct krc_findings){before.parent, .is_strict = before.is_strict};
     krc_findings_clear(&r->held);
-    int rc = rewrite_findings(r, &before);
-    krc_findings_clear(&before);
-    return rc < 0 ? rc : move_stuck_topics_to_end(r);
+    const struct krc_finding *f;
+    for (size_t i = 0; (f = krc_finding_at(&before, i)) != NULL; i++) {
+        struct krc_restore_topic *t = topic_of_finding(r, f);
+        if (t != NULL && !t->is_stuck && stops_topic(f)) {
+            t->is_stuck = true;
+            KRC_TRY(name_stuck_topic(r, t, f));
+        }
+    }
+    for (size_t i = 0; (f = krc_finding_at(&before, i)) != NULL; i++)
+        KRC_TRY(report_again(r, f));
+    return move_stuck_topics_to_end(r);
 }
 
 int krc_restore_suggest_standby(krc_restore *r)

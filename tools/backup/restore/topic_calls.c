@@ -7,6 +7,7 @@
 
 #include "admin/settings/describe.h"
 #include "protocol/apis.h"
+#include "util/cleanup.h"
 
 /* ---- The quota on new partitions ------------------------------------------------------------- */
 
@@ -287,11 +288,12 @@ static int fill_topic_request(const struct krc_client *client, struct topic_call
     return KRC_OK;
 }
 
-static int send_topic_calls(struct krc_client *client, struct krc_topic_call *asked, size_t count,
-                            struct krc_arena *texts, struct krc_arena *scratch, krc_error *error)
+int krc_call_topics(struct krc_client *client, struct krc_topic_call *asked, size_t count,
+                    struct krc_arena *texts, krc_error *error)
 {
-    struct krc_request *requests = krc_arena_take(scratch, (count + 1) * sizeof *requests);
-    struct topic_call *calls = krc_arena_take(scratch, (count + 1) * sizeof *calls);
+    KRC_AUTO(krc_arena_free) struct krc_arena scratch = {0};
+    struct krc_request *requests = krc_arena_take(&scratch, (count + 1) * sizeof *requests);
+    struct topic_call *calls = krc_arena_take(&scratch, (count + 1) * sizeof *calls);
     struct creation_quota quota = {0};
     size_t sent = 0;
     if (requests == NULL || calls == NULL)
@@ -302,7 +304,7 @@ static int send_topic_calls(struct krc_client *client, struct krc_topic_call *as
             continue;
         calls[sent] =
             (struct topic_call){&asked[i], .quota = &quota, .metadata = &client->cluster.metadata,
-                                .texts = texts, .scratch = scratch};
+                                .texts = texts, .scratch = &scratch};
         KRC_TRY(fill_topic_request(client, &calls[sent], &requests[sent], error));
         sent++;
     }
@@ -322,13 +324,4 @@ static int send_topic_calls(struct krc_client *client, struct krc_topic_call *as
         }
     }
     return KRC_OK;
-}
-
-int krc_call_topics(struct krc_client *client, struct krc_topic_call *calls, size_t count,
-                    struct krc_arena *texts, krc_error *error)
-{
-    struct krc_arena scratch = {0};
-    int rc = send_topic_calls(client, calls, count, texts, &scratch, error);
-    krc_arena_free(&scratch);
-    return rc;
 }

@@ -14,6 +14,7 @@
 #include "consumer/config/config.h"
 #include "scan/derive.h"
 #include "consumer/private.h"
+#include "util/cleanup.h"
 
 int krc_coverage_open(struct krc_coverage *c, const krc_config *config, const krc_options *options,
                       krc_error *error)
@@ -66,12 +67,11 @@ static int add_covered(struct krc_covered_partitions *found, const struct krc_pa
 static int open_for_listing(krc **handle, const krc_config *config, krc_error *error)
 {
     static const struct krc_override overrides[] = {{"offset.store.file", ""}, {0}};
-    krc_config *copy;
+    KRC_AUTO_PTR(krc_config_free) krc_config *copy = NULL;
     KRC_TRY(krc_config_derive(&copy, config, overrides, error));
     krc_config_set_stats(copy, NULL);
-    int rc = krc_open_for_tool(handle, copy, error);
-    krc_config_free(copy);
-    return rc < 0 ? rc : krc_load_topics(*handle, NULL, 0, error);
+    KRC_TRY(krc_open_for_tool(handle, copy, error));
+    return krc_load_topics(*handle, NULL, 0, error);
 }
 
 static const char *find_idle_exclusion(struct krc_coverage *c, const krc *handle)
@@ -94,17 +94,17 @@ int krc_coverage_list(struct krc_coverage *c, const krc_config *config,
                       struct krc_covered_partitions *found, krc_error *error)
 {
     struct krc_partition p;
-    krc *handle = NULL;
-    int rc = open_for_listing(&handle, config, error);
-    for (size_t i = 0; rc >= 0 && krc_source_partition(handle, i, &p); i++)
-        if ((rc = krc_covers(c, p.topic, p.is_internal, error)) > 0)
-            rc = add_covered(found, &p, error);
-    if (rc >= 0) {
-        snprintf(found->cluster_id, sizeof found->cluster_id, "%s", krc_cluster_name(handle));
-        found->idle_exclusion = find_idle_exclusion(c, handle);
+    KRC_AUTO_PTR(krc_close) krc *handle = NULL;
+    KRC_TRY(open_for_listing(&handle, config, error));
+    for (size_t i = 0; krc_source_partition(handle, i, &p); i++) {
+        int is_covered = krc_covers(c, p.topic, p.is_internal, error);
+        KRC_TRY(is_covered);
+        if (is_covered)
+            KRC_TRY(add_covered(found, &p, error));
     }
-    krc_close(handle);
-    return rc;
+    snprintf(found->cluster_id, sizeof found->cluster_id, "%s", krc_cluster_name(handle));
+    found->idle_exclusion = find_idle_exclusion(c, handle);
+    return KRC_OK;
 }
 
 void krc_covered_free(struct krc_covered_partitions *found)

@@ -8,6 +8,7 @@
 #include "archive/load.h"
 #include "base/crc.h"
 #include "consumer/config/config.h"
+#include "util/cleanup.h"
 
 struct damage_search {
     struct krc_file_slice slice;
@@ -74,18 +75,16 @@ static bool is_first_file_of_history(const struct krc_damage_list *listed, size_
 static int search_manifest(struct damage_search *s, const struct krc_saved_point *point,
                            const struct krc_manifest *m)
 {
-    struct krc_damage_list listed = {0};
+    KRC_AUTO(krc_damage_free) struct krc_damage_list listed = {0};
     const struct krc_point_evidence evidence = {.damage = &listed, .manifest = m};
     int64_t expiry = m->expiry;
-    int rc = krc_damage_add_listed(&listed, m, s->error);
-    if (rc >= 0 && listed.count > 0)
-        rc = krc_series_find(m->storage, KRC_EXPIRY, 0, &expiry, s->error);
-    if (rc >= 0)
-        rc = expiry > m->expiry ? 1 : krc_judge_point(point, &evidence, keep_first_damage, s);
+    KRC_TRY(krc_damage_add_listed(&listed, m, s->error));
+    if (listed.count > 0)
+        KRC_TRY(krc_series_find(m->storage, KRC_EXPIRY, 0, &expiry, s->error));
+    int rc = expiry > m->expiry ? 1 : krc_judge_point(point, &evidence, keep_first_damage, s);
     for (size_t i = 0; rc == 0 && i < listed.count; i++)
         if (is_first_file_of_history(&listed, i))
             rc = keep_for_earlier_points(s, point, m, listed.ranges[i]);
-    krc_damage_free(&listed);
     return rc;
 }
 

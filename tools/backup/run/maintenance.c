@@ -24,6 +24,7 @@
 #include "base/files.h"
 #include "base/thread.h"
 #include "consumer/config/config.h"
+#include "util/cleanup.h"
 
 enum {
     MAINTENANCE_NAP_MS = 20,
@@ -278,12 +279,9 @@ static int look_after_points(struct krc_maintenance *s, int64_t memory_ms, krc_e
 static int measure_whole_archive(const struct krc_maintenance *s, struct krc_archive_size *size,
                                  krc_error *error)
 {
-    struct krc_storage *storage = NULL;
-    int rc = krc_storage_open(&storage, s->archive, s->config, error);
-    if (rc >= 0)
-        rc = krc_archive_measure(size, storage, INT_MAX, error);
-    krc_storage_close(storage);
-    return rc;
+    KRC_AUTO_PTR(krc_storage_close) struct krc_storage *storage = NULL;
+    KRC_TRY(krc_storage_open(&storage, s->archive, s->config, error));
+    return krc_archive_measure(size, storage, INT_MAX, error);
 }
 
 /* Sets `*fresh` if it has listed the files. */

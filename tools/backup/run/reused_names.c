@@ -7,6 +7,7 @@
 #include "backup/run/reused_names.h"
 
 #include "backup/restore/saved.h"
+#include "util/cleanup.h"
 
 /* `id` is NULL for the file of a deleted topic.  A damaged file shows nothing. */
 static int note_if_reused(struct krc_reused_names *names, struct krc_storage *storage,
@@ -23,16 +24,16 @@ static int note_if_reused(struct krc_reused_names *names, struct krc_storage *st
 static int note_deleted_names(struct krc_reused_names *names, struct krc_storage *storage,
                               krc_error *error)
 {
-    struct krc_listing l = {KRC_LIST_FILES, .prefix = KRC_SAVED_DELETED};
-    int rc = krc_storage_list(storage, &l, error);
-    for (size_t i = 0; rc >= 0 && i < l.count; i++) {
+    KRC_AUTO(krc_listing_free) struct krc_listing l = {KRC_LIST_FILES, .prefix = KRC_SAVED_DELETED};
+    KRC_TRY(krc_storage_list(storage, &l, error));
+    for (size_t i = 0; i < l.count; i++) {
         const char *file = l.entries[i].name;
-        if (krc_partition_map_find(&names->read_files, file, 0) == NULL &&
-            (rc = note_if_reused(names, storage, file, NULL, error)) >= 0)
-            rc = krc_partition_map_add(&names->read_files, file, 0, 0, error);
+        if (krc_partition_map_find(&names->read_files, file, 0) != NULL)
+            continue;
+        KRC_TRY(note_if_reused(names, storage, file, NULL, error));
+        KRC_TRY(krc_partition_map_add(&names->read_files, file, 0, 0, error));
     }
-    krc_listing_free(&l);
-    return rc;
+    return KRC_OK;
 }
 
 int krc_is_name_reused(struct krc_reused_names *names, const struct krc_manifest *m,

@@ -16,6 +16,7 @@
 #include "base/clock.h"
 #include "consumer/config/config.h"
 #include "consumer/config/findings.h"
+#include "util/cleanup.h"
 
 enum { CLOCKS_DIFFER_MS = 10 * 60 * 1000, PAGES_WITHOUT_RECORD = 2 };
 
@@ -126,15 +127,17 @@ static int report_damage_of_run(struct backup_check *c)
 
 static int count_groups(struct backup_check *c)
 {
-    struct krc_partition_map seen = {0};
+    KRC_AUTO(krc_partition_map_free) struct krc_partition_map seen = {0};
     const struct krc_committed *row;
-    int rc = KRC_OK;
-    for (size_t i = 0; rc >= 0 && (row = krc_committed_at(c->point.offsets, i)) != NULL; i++)
-        if (krc_options_cover(c->options, row->topic, row->partition) &&
-            (rc = krc_partition_map_add(&seen, row->group, 0, 0, c->error)) == 0)
+    for (size_t i = 0; (row = krc_committed_at(c->point.offsets, i)) != NULL; i++) {
+        if (!krc_options_cover(c->options, row->topic, row->partition))
+            continue;
+        int was_seen = krc_partition_map_add(&seen, row->group, 0, 0, c->error);
+        KRC_TRY(was_seen);
+        if (!was_seen)
             c->result->status.groups++;
-    krc_partition_map_free(&seen);
-    return rc;
+    }
+    return KRC_OK;
 }
 
 static int check_coverage(struct backup_check *c)

@@ -21,6 +21,7 @@
 #include "base/vec.h"
 #include "consumer/source/tracker.h"
 #include "backup/points/origin.h"
+#include "util/cleanup.h"
 
 struct proving {
     struct krc_archive_checks checks;
@@ -243,14 +244,13 @@ static int check_columns(struct proving *v, const struct krc_manifest_file *file
 
 static int check_sums(struct proving *v, struct krc_extents files)
 {
-    struct krc_checked_reader reader;
-    int rc =
-        krc_checked_open(&reader, v->partition->prefetch, files, &v->config->interrupt, v->error);
-    for (size_t i = 0; rc >= 0 && i < files.count; i++)
-        rc = keep_going(v, krc_spot_of_file(files.list[i].file),
-                        krc_checked_finish(&reader, i, v->error));
-    krc_checked_close(&reader);
-    return rc;
+    KRC_AUTO(krc_checked_close) struct krc_checked_reader reader = {0};
+    KRC_TRY(
+        krc_checked_open(&reader, v->partition->prefetch, files, &v->config->interrupt, v->error));
+    for (size_t i = 0; i < files.count; i++)
+        KRC_TRY(keep_going(v, krc_spot_of_file(files.list[i].file),
+                           krc_checked_finish(&reader, i, v->error)));
+    return KRC_OK;
 }
 
 /* Sums up the files that reading has not proven, unless it has found damage. */
@@ -373,17 +373,16 @@ static int check_topics_without_parts(struct proving *v, struct krc_restore_inpu
 
 static int check_saved_schemas(struct proving *v, struct krc_storage *storage)
 {
-    struct krc_listing l = {KRC_LIST_FILES, .prefix = KRC_SAVED_SCHEMAS};
-    struct krc_buffer text = {0};
-    int rc = krc_storage_list(storage, &l, v->error);
-    for (size_t i = 0; rc >= 0 && i < l.count; i++) {
-        if (!krc_is_staged_name(l.entries[i].name))
-            rc = krc_saved_schema_read(storage, l.entries[i].name, &text, v->error);
-        rc = keep_going(v, KRC_NOWHERE, rc == KRC_E_STORE ? KRC_E_CORRUPT : rc);
+    KRC_AUTO(krc_listing_free) struct krc_listing l = {KRC_LIST_FILES, .prefix = KRC_SAVED_SCHEMAS};
+    KRC_AUTO(krc_buffer_free) struct krc_buffer text = {0};
+    KRC_TRY(krc_storage_list(storage, &l, v->error));
+    for (size_t i = 0; i < l.count; i++) {
+        if (krc_is_staged_name(l.entries[i].name))
+            continue;
+        int result = krc_saved_schema_read(storage, l.entries[i].name, &text, v->error);
+        KRC_TRY(keep_going(v, KRC_NOWHERE, result == KRC_E_STORE ? KRC_E_CORRUPT : result));
     }
-    krc_buffer_free(&text);
-    krc_listing_free(&l);
-    return rc;
+    return KRC_OK;
 }
 
 static int add_unlisted_parts(struct proving *v, struct krc_restore_input *b,
@@ -449,25 +448,28 @@ static int is_left_to_points(const struct proving *v, struct krc_saved_point *ne
 /* A restore's warnings are about its choices, not about the archive. */
 static int check_as_backup(struct proving *v)
 {
-    struct krc_findings found = {.is_strict = v->config->is_strict};
+    KRC_AUTO(krc_findings_clear) struct krc_findings found = {.is_strict = v->config->is_strict};
+    KRC_AUTO(krc_input_free_parts)
     struct krc_restore_input b = {.config = v->config,
                                   .findings = &found,
                                   .selects = v->checks.selects,
                                   .selection = v->checks.selection,
                                   .archives = v->archives};
-    struct krc_saved_point newest = {0};
-    int rc = check_saved_files(v, &b);
-    for (size_t i = 0; rc >= 0 && i < found.count; i++) {
+    KRC_AUTO(krc_saved_point_free) struct krc_saved_point newest = {0};
+    KRC_TRY(check_saved_files(v, &b));
+    for (size_t i = 0; i < found.count; i++) {
         const struct krc_finding *f = found.list[i];
-        if (krc_is_problem(&found, f) && (rc = is_left_to_points(v, &newest, f)) == 0)
-            rc = krc_report(v->checks.findings, f->kind,
-                            KRC_IN_OFFSETS(f->topic, f->partition, f->from, f->to, .file = f->file),
-                            v->error, "%s", f->message);
+        if (!krc_is_problem(&found, f))
+            continue;
+        int is_left = is_left_to_points(v, &newest, f);
+        KRC_TRY(is_left);
+        if (!is_left)
+            KRC_TRY(
+                krc_report(v->checks.findings, f->kind,
+                           KRC_IN_OFFSETS(f->topic, f->partition, f->from, f->to, .file = f->file),
+                           v->error, "%s", f->message));
     }
-    krc_saved_point_free(&newest);
-    krc_input_free_parts(&b);
-    krc_findings_clear(&found);
-    return rc;
+    return KRC_OK;
 }
 
 /* ---- All of it ------------------------------------------------------------------------------- */

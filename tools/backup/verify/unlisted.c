@@ -10,6 +10,7 @@
 #include "base/files.h"
 #include "consumer/private.h"
 #include "kafka/logdir/cursor.h"
+#include "util/cleanup.h"
 
 /* Later histories have directories of their own.  krc_verify reports a log that cannot be read. */
 static struct krc_found_log find_unlisted_log(const void *places, const struct krc_point_log *log)
@@ -42,14 +43,11 @@ static int compare_with_newest_point(const char *directory,
                                      const struct krc_point_evidence *evidence,
                                      krc_findings *findings, krc_error *error)
 {
-    struct krc_saved_point point = {0};
-    struct krc_storage *storage = NULL;
-    int rc = krc_storage_open_directory(&storage, directory, error);
-    if (rc >= 0 && (rc = krc_points_load_last(&point, storage, KRC_LAST_POINT, error)) == 1)
-        rc = krc_judge_point(&point, evidence, report_short_log, findings);
-    krc_saved_point_free(&point);
-    krc_storage_close(storage);
-    return rc;
+    KRC_AUTO_PTR(krc_storage_close) struct krc_storage *storage = NULL;
+    KRC_AUTO(krc_saved_point_free) struct krc_saved_point point = {0};
+    KRC_TRY(krc_storage_open_directory(&storage, directory, error));
+    int rc = krc_points_load_last(&point, storage, KRC_LAST_POINT, error);
+    return rc == 1 ? krc_judge_point(&point, evidence, report_short_log, findings) : rc;
 }
 
 int krc_verify_unlisted(const krc *handle, const struct krc_archive_checks *checks,
