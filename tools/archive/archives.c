@@ -12,6 +12,7 @@
 #include "base/files.h"
 #include "base/vec.h"
 #include "consumer/config/config.h"
+#include "util/cleanup.h"
 
 /* ---- Paths into an archive ------------------------------------------------------------------- */
 
@@ -297,22 +298,20 @@ int krc_archives_open(struct krc_archives **archives, const char *const *paths, 
                       const krc_config *config, const struct krc_manifest_scope *scope,
                       krc_error *error)
 {
-    struct krc_archives *a = *archives = calloc(1, sizeof *a);
+    *archives = NULL;
+    KRC_AUTO_PTR(krc_archives_close) struct krc_archives *a = calloc(1, sizeof *a);
     const char *store = krc_config_text(config, "archive.store.file");
-    int rc = KRC_OK;
     if (a == NULL)
         return krc_fail_nomem(error, sizeof *a);
     a->config = config;
     a->scope = count == 1 ? *scope : KRC_ALL_FILES;
-    for (size_t i = 0; rc >= 0 && i < count; i++)
-        rc = add_given_path(a, paths[i], i == 0 ? store : "", error);
-    if (rc >= 0 && a->other_count > 0)
-        rc = add_annexes(a, error);
-    if (rc >= 0)
-        return KRC_OK;
-    krc_archives_close(a);
-    *archives = NULL;
-    return rc;
+    for (size_t i = 0; i < count; i++)
+        KRC_TRY(add_given_path(a, paths[i], i == 0 ? store : "", error));
+    if (a->other_count > 0)
+        KRC_TRY(add_annexes(a, error));
+    *archives = a;
+    a = NULL;
+    return KRC_OK;
 }
 
 /* The stray is the partition's first segment. */

@@ -8,6 +8,7 @@
 #include "archive/expiry.h"
 #include "archive/proof.h"
 #include "base/base64.h"
+#include "util/cleanup.h"
 
 int krc_carry(struct krc_commit_object *c, const char *name, struct krc_bytes content,
               krc_error *error)
@@ -58,15 +59,12 @@ static int state_of_row(const struct krc_commit_object *c, const struct krc_stor
 int krc_carried_state(const struct krc_commit_object *c, const struct krc_listing *known,
                       krc_error *error)
 {
-    struct krc_json *files;
+    KRC_AUTO_PTR(krc_json_free) struct krc_json *files = NULL;
     struct krc_stored_file row = {0};
     if (c->content.len == 0)
         return KRC_CARRIED_SETTLED;
-    int rc = find_carried(c, &files, &row, error);
-    if (rc >= 0)
-        rc = state_of_row(c, &row, known, error);
-    krc_json_free(files);
-    return rc;
+    KRC_TRY(find_carried(c, &files, &row, error));
+    return state_of_row(c, &row, known, error);
 }
 
 int krc_commit_read_published(struct krc_commit_object *c, krc_error *error)
@@ -119,13 +117,10 @@ static int publish_row(const struct krc_commit_object *c, const struct krc_store
 
 int krc_carried_publish(const struct krc_commit_object *c, krc_error *error)
 {
-    struct krc_json *files;
+    KRC_AUTO_PTR(krc_json_free) struct krc_json *files = NULL;
     struct krc_stored_file row = {0};
-    struct krc_buffer content = {0};
-    int rc = find_carried(c, &files, &row, error);
-    if (rc >= 0)
-        rc = publish_row(c, &row, &content, error);
-    krc_buffer_free(&content);
-    krc_json_free(files);
-    return rc < 0 ? rc : KRC_OK;
+    KRC_AUTO(krc_buffer_free) struct krc_buffer content = {0};
+    KRC_TRY(find_carried(c, &files, &row, error));
+    KRC_TRY(publish_row(c, &row, &content, error));
+    return KRC_OK;
 }

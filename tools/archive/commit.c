@@ -19,6 +19,7 @@
 #include "base/names.h"
 #include "store_tables/snapshot.h"
 #include "store_tables/sinks.h"
+#include "util/cleanup.h"
 
 struct krc_object_name krc_commit_name(const char *topic, int32_t partition, int64_t number)
 {
@@ -79,14 +80,11 @@ static int blame(const struct krc_commit_object *c, int rc, krc_error *error)
 static int parse_within(const char brackets[2], const struct krc_strbuf *inside,
                         struct krc_json **json, krc_error *error)
 {
-    struct krc_strbuf text = {0};
+    KRC_AUTO(krc_strbuf_free) struct krc_strbuf text = {0};
     *json = NULL;
     krc_build(&text, "%c%s%c", brackets[0], krc_built(inside), brackets[1]);
-    int rc = krc_strbuf_check(&text, error);
-    if (rc >= 0)
-        rc = krc_json_parse(json, krc_built_bytes(&text), error);
-    krc_strbuf_free(&text);
-    return rc;
+    KRC_TRY(krc_strbuf_check(&text, error));
+    return krc_json_parse(json, krc_built_bytes(&text), error);
 }
 
 /* What a history has before the commit's own files. */
@@ -108,17 +106,15 @@ static int imply_span(struct krc_commit_object *c, const struct krc_json *histor
 /* A commit of version 1 has none.  No file is published before the third commit. */
 static int imply_summary(struct krc_commit_object *c, krc_error *error)
 {
-    struct krc_json *files, *state = NULL;
-    int rc = krc_commit_files(c, &files, error);
-    if (rc >= 0)
-        rc = blame(c, parse_within("{}", &c->state, &state, error), error);
+    KRC_AUTO_PTR(krc_json_free) struct krc_json *files = NULL;
+    KRC_AUTO_PTR(krc_json_free) struct krc_json *state = NULL;
+    KRC_TRY(krc_commit_files(c, &files, error));
+    KRC_TRY(blame(c, parse_within("{}", &c->state, &state, error), error));
     if (c->number > 3 && krc_json_items(krc_json_member(state, "files")) != NULL)
         for (const struct krc_json *h = krc_json_items(krc_json_member(state, "histories"));
-             rc >= 0 && h != NULL; h = h->next)
-            rc = imply_span(c, h, files, error);
-    krc_json_free(files);
-    krc_json_free(state);
-    return rc;
+             h != NULL; h = h->next)
+            KRC_TRY(imply_span(c, h, files, error));
+    return KRC_OK;
 }
 
 static int take_summary(struct krc_commit_object *c, const struct krc_json *head, krc_error *error)
@@ -476,12 +472,13 @@ static int read_copied_settings(struct krc_storage *storage, const struct krc_li
 
 int krc_settings_read(struct krc_storage *storage, struct krc_store *store, krc_error *error)
 {
+    KRC_AUTO(krc_listing_free)
     struct krc_listing journals = {KRC_LIST_DIRECTORIES, .prefix = KRC_COMMITS};
     int rc = read_settings_in(storage, KRC_SETTINGS_OBJECT, store, error);
-    if (rc == 0 && (rc = krc_storage_list(storage, &journals, error)) >= 0)
-        rc = read_copied_settings(storage, &journals, store, error);
-    krc_listing_free(&journals);
-    return rc;
+    if (rc != 0)
+        return rc;
+    KRC_TRY(krc_storage_list(storage, &journals, error));
+    return read_copied_settings(storage, &journals, store, error);
 }
 
 /* ---- Columns --------------------------------------------------------------------------------- */

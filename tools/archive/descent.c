@@ -11,6 +11,7 @@
 #include "archive/manifest_rows.h"
 #include "base/bytes.h"
 #include "base/vec.h"
+#include "util/cleanup.h"
 
 struct descent {
     struct krc_manifest *m;
@@ -68,18 +69,17 @@ static bool takes_part(const struct branch *b, const struct krc_file_span *part,
 static int add_own_files(const struct branch *b, const struct krc_commit_object *c,
                          struct krc_file_span *rest, krc_error *error)
 {
-    struct krc_json *files;
-    int rc = krc_commit_files(c, &files, error);
-    for (const struct krc_json *f = krc_json_items(files); rc >= 0 && f != NULL; f = f->next) {
+    KRC_AUTO_PTR(krc_json_free) struct krc_json *files = NULL;
+    KRC_TRY(krc_commit_files(c, &files, error));
+    for (const struct krc_json *f = krc_json_items(files); f != NULL; f = f->next) {
         struct krc_manifest_file file = {.row = krc_commit_row(c, f)};
         file.span = krc_span_of(&file.row, c->number);
         if (c->number == b->history->published_commit && krc_json_member(f, "carried") != NULL)
             file.state = KRC_ARCHIVED_STAGED; /* until its object is found */
         if (takes_part(b, &file.span, rest))
-            rc = add_found(b, &file, error);
+            KRC_TRY(add_found(b, &file, error));
     }
-    krc_json_free(files);
-    return rc;
+    return KRC_OK;
 }
 
 static int add_earlier_spans(const struct branch *b, const struct krc_commit_object *c,
@@ -140,9 +140,10 @@ static int64_t offset_before(const struct branch *b, const struct krc_commit_obj
 
 /* The entry before it in the listing is the next commit that exists.  The index after the last entry
  * stands for the journal's beginning. */
-static int read_old_commit(const struct old_commits *old, struct krc_commit_object *c, size_t index,
-                           krc_error *error)
+static int open_old_commit(void *arg, size_t index, krc_error *error)
 {
+    const struct old_commits *old = arg;
+    KRC_AUTO(krc_commit_free) struct krc_commit_object c = commit_of(old->branch);
     const struct branch *b = old->branch;
     const struct krc_entry *entries = old->listing.entries;
     struct krc_file_span gap = b->span;
@@ -151,25 +152,16 @@ static int read_old_commit(const struct old_commits *old, struct krc_commit_obje
                          : 0;
     if (index > 0)
         gap.last_commit = krc_series_number(old->directory.text, entries[index - 1].name) - 1;
-    KRC_TRY(krc_commit_read(c, number, error));
-    gap.from = offset_before(b, c);
-    if (c->published == number)
-        KRC_TRY(add_own_files(b, c, &gap, error));
-    if (c->number == gap.last_commit)
+    KRC_TRY(krc_commit_read(&c, number, error));
+    gap.from = offset_before(b, &c);
+    if (c.published == number)
+        KRC_TRY(add_own_files(b, &c, &gap, error));
+    if (c.number == gap.last_commit)
         return KRC_OK;
-    KRC_TRY(krc_commit_read(c, gap.last_commit + 1, error));
-    if (c->number > gap.last_commit)
-        gap.to = offset_before(b, c);
+    KRC_TRY(krc_commit_read(&c, gap.last_commit + 1, error));
+    if (c.number > gap.last_commit)
+        gap.to = offset_before(b, &c);
     return add_stand_in(b, gap, KRC_ARCHIVED_UNLISTED, error);
-}
-
-static int open_old_commit(void *arg, size_t index, krc_error *error)
-{
-    const struct old_commits *old = arg;
-    struct krc_commit_object c = commit_of(old->branch);
-    int rc = read_old_commit(old, &c, index, error);
-    krc_commit_free(&c);
-    return rc;
 }
 
 static int open_old_span(const struct branch *b, krc_error *error)

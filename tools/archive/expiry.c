@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/vec.h"
+#include "util/cleanup.h"
 
 /* The index of the first range that does not end before the offset. */
 static size_t first_expired(const struct krc_expired *e, int64_t offset)
@@ -132,15 +133,14 @@ void krc_expiry_print(struct krc_strbuf *ranges, const struct krc_expiry_key *ke
 static int require_same_record(struct krc_storage *s, const char *name,
                                const struct krc_strbuf *head, krc_error *error)
 {
-    struct krc_buffer text = {0};
-    int rc = krc_storage_get(s, name, &text, error);
-    if (rc >= 0 && strstr((const char *)text.data, krc_built(head)) == NULL)
-        rc = krc_fail(error, KRC_E_BUSY,
-                      "another prune has changed %s since this prune was planned: nothing was "
-                      "deleted; run the prune again",
-                      s->location);
-    krc_buffer_free(&text);
-    return rc;
+    KRC_AUTO(krc_buffer_free) struct krc_buffer text = {0};
+    KRC_TRY(krc_storage_get(s, name, &text, error));
+    if (strstr((const char *)text.data, krc_built(head)) == NULL)
+        return krc_fail(error, KRC_E_BUSY,
+                        "another prune has changed %s since this prune was planned: nothing was "
+                        "deleted; run the prune again",
+                        s->location);
+    return KRC_OK;
 }
 
 int krc_expiry_write(struct krc_storage *s, int64_t number, const struct krc_strbuf *ranges,

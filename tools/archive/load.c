@@ -10,6 +10,7 @@
 #include "consumer/config/config.h"
 #include "store_tables/image.h"
 #include "store_tables/snapshot.h"
+#include "util/cleanup.h"
 
 struct manifest_loading {
     struct krc_manifest *m;
@@ -64,15 +65,14 @@ static int open_journal(struct manifest_loading *l, krc_error *error)
 
 static int open_uploaded_store(struct manifest_loading *l, krc_error *error)
 {
-    struct krc_buffer log = {0};
+    KRC_AUTO(krc_buffer_free) struct krc_buffer log = {0};
     int rc = krc_storage_get(l->m->storage, KRC_STORE_NAME, &l->image, error);
     if (rc <= 0)
         return rc;
-    if ((rc = krc_storage_get(l->m->storage, KRC_STORE_NAME "-wal", &log, error)) >= 0)
-        rc = krc_store_open_image(&l->store, l->m->path, &l->image,
-                                  (struct krc_bytes){log.data, log.len}, error);
-    krc_buffer_free(&log);
-    return rc < 0 ? rc : 1;
+    KRC_TRY(krc_storage_get(l->m->storage, KRC_STORE_NAME "-wal", &log, error));
+    KRC_TRY(krc_store_open_image(&l->store, l->m->path, &l->image,
+                                 (struct krc_bytes){log.data, log.len}, error));
+    return 1;
 }
 
 static int open_local_store(struct manifest_loading *l, krc_error *error)

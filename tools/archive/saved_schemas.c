@@ -9,6 +9,7 @@
 #include <limits.h>
 #include <stdio.h>
 
+#include "util/cleanup.h"
 #include "util/crc64.h"
 #include "base/files.h"
 #include "base/vec.h"
@@ -70,19 +71,14 @@ int krc_saved_schema_load(struct krc_storage *storage, const char *path, struct 
 int krc_saved_schema_put(struct krc_storage *storage, const char *path, const char *answer,
                          krc_error *error)
 {
-    struct krc_strbuf text = {0};
+    KRC_AUTO(krc_strbuf_free) struct krc_strbuf text = {0};
     krc_build(&text, "%0*d\n%s\n%s", SCHEMA_DIGITS, 0, path, answer);
-    int rc = krc_strbuf_check(&text, error);
-    if (rc >= 0) {
-        memcpy(
-            text.buffer.data,
-            schema_checksum(text.buffer.data + SCHEMA_DIGITS, text.buffer.len - SCHEMA_DIGITS).text,
-            SCHEMA_DIGITS);
-        rc = storage->ops->put(storage, name_of_schema(path).text, krc_built_bytes(&text),
-                               *answer != '\0' ? KRC_REPLACE : KRC_IF_ABSENT, error);
-    }
-    krc_strbuf_free(&text);
-    return rc;
+    KRC_TRY(krc_strbuf_check(&text, error));
+    memcpy(text.buffer.data,
+           schema_checksum(text.buffer.data + SCHEMA_DIGITS, text.buffer.len - SCHEMA_DIGITS).text,
+           SCHEMA_DIGITS);
+    return storage->ops->put(storage, name_of_schema(path).text, krc_built_bytes(&text),
+                             *answer != '\0' ? KRC_REPLACE : KRC_IF_ABSENT, error);
 }
 
 /* ---- The archives that are read --------------------------------------------------------------- */
@@ -91,21 +87,20 @@ int krc_saved_schema_put(struct krc_storage *storage, const char *path, const ch
 static int add_schema_archive(struct krc_schema_archives *a, const char *location,
                               const krc_config *config, krc_error *error)
 {
+    KRC_AUTO_PTR(krc_storage_close) struct krc_storage *storage = NULL;
+    KRC_AUTO(krc_listing_free)
     struct krc_listing l = {KRC_LIST_FILES, KRC_SAVED_SCHEMAS, .enough = 1};
-    struct krc_storage *storage = NULL;
     if (krc_location_has(location, KRC_HAS_PATHS) &&
         krc_has_file(location, KRC_SAVED_SCHEMAS, NULL) != 1)
         return 0;
     KRC_TRY(KRC_GROW(a->list, a->count, error));
-    int rc = krc_storage_open(&storage, location, config, error);
-    if (rc >= 0 && (rc = krc_storage_list(storage, &l, error)) >= 0)
-        rc = l.count > 0;
-    krc_listing_free(&l);
-    if (rc == 1)
-        a->list[a->count++] = storage;
-    else
-        krc_storage_close(storage);
-    return rc;
+    KRC_TRY(krc_storage_open(&storage, location, config, error));
+    KRC_TRY(krc_storage_list(storage, &l, error));
+    if (l.count == 0)
+        return 0;
+    a->list[a->count++] = storage;
+    storage = NULL;
+    return 1;
 }
 
 /* A path may be that of a partition's directory. */

@@ -10,6 +10,7 @@
 
 #include "archive/file_names.h"
 #include "base/crc.h"
+#include "util/cleanup.h"
 
 #define SEAL ",\"crc32\":"
 #define NOT_SEALED "it is damaged, or not krc's; restore _krc/, or run krc repair on a backup"
@@ -24,15 +25,12 @@ int krc_sealed_put_as(int version, struct krc_storage *s, const char *name,
                       const struct krc_strbuf *head, const char *rest,
                       enum krc_put_condition condition, krc_error *error)
 {
-    struct krc_strbuf text = {.has_failed = head->has_failed};
+    KRC_AUTO(krc_strbuf_free) struct krc_strbuf text = {.has_failed = head->has_failed};
     krc_build(&text, "{\"version\":%d,%s", version, krc_built(head));
     uint32_t crc = krc_crc32(krc_crc32(0, krc_built(&text), text.buffer.len), rest, strlen(rest));
     krc_build(&text, SEAL "%lu}\n%s", (unsigned long)crc, rest);
-    int rc = krc_strbuf_check(&text, error);
-    if (rc >= 0)
-        rc = s->ops->put(s, name, krc_built_bytes(&text), condition, error);
-    krc_strbuf_free(&text);
-    return rc;
+    KRC_TRY(krc_strbuf_check(&text, error));
+    return s->ops->put(s, name, krc_built_bytes(&text), condition, error);
 }
 
 /* In version 1, the checksum covers only the other lines, and settings have none. */

@@ -11,6 +11,7 @@
 #include "base/vec.h"
 #include "kafka/records/batch.h"
 #include "store_tables/sinks.h"
+#include "util/cleanup.h"
 
 #define CLEANER_CHECKPOINT "cleaner-offset-checkpoint"
 
@@ -57,16 +58,17 @@ static bool is_against_checkpoint(const struct krc_surplus_search *s, const stru
 
 /* 0: there are only end markers, which belong there. */
 static int examine_batches(const struct krc_surplus_search *s, struct krc_surplus *x, int64_t size,
-                           bool is_known, struct krc_buffer *head, krc_error *error)
+                           bool is_known, krc_error *error)
 {
     enum { HEAD_BYTES = 256 };
+    KRC_AUTO(krc_buffer_free) struct krc_buffer head = {0};
     struct krc_batch_header header;
     for (int64_t at = x->committed; at < size; at += header.size) {
-        head->len = 0;
-        KRC_TRY(s->storage->ops->read_at(s->storage, x->name, at, HEAD_BYTES, head, error));
-        if (head->len == 0)
+        head.len = 0;
+        KRC_TRY(s->storage->ops->read_at(s->storage, x->name, at, HEAD_BYTES, &head, error));
+        if (head.len == 0)
             return 0;
-        if (krc_batch_parse(head->data, head->len, &header, NULL) < 0 || header.size <= 0 ||
+        if (krc_batch_parse(head.data, head.len, &header, NULL) < 0 || header.size <= 0 ||
             header.size > size - at)
             return 1;
         x->has_records = !header.control;
@@ -79,7 +81,7 @@ static int examine_batches(const struct krc_surplus_search *s, struct krc_surplu
 }
 
 static int examine_bytes(const struct krc_surplus_search *s, struct krc_surplus *x,
-                         struct krc_buffer *head, krc_error *error)
+                         krc_error *error)
 {
     enum { HEAD_BYTES = 4096 };
     static const char *const starts[][2] = {{".gz", "\x1f\x8b"},
@@ -87,15 +89,16 @@ static int examine_bytes(const struct krc_surplus_search *s, struct krc_surplus 
                                             {".parquet", "PAR1"},
                                             {".jsonl", "{\"topic\":"},
                                             {"", ""}};
+    KRC_AUTO(krc_buffer_free) struct krc_buffer head = {0};
     size_t i = 0;
     while (strstr(s->naming.extension, starts[i][0]) == NULL)
         i++;
     size_t len = strlen(starts[i][1]);
-    KRC_TRY(s->storage->ops->read_at(s->storage, x->name, x->committed, HEAD_BYTES, head, error));
-    x->has_records = head->len > len && memcmp(head->data, starts[i][1], len) == 0 &&
-                     (*starts[i][1] != '{' || head->len == HEAD_BYTES ||
-                      memchr(head->data, '\n', head->len) != NULL);
-    return head->len > 0;
+    KRC_TRY(s->storage->ops->read_at(s->storage, x->name, x->committed, HEAD_BYTES, &head, error));
+    x->has_records = head.len > len && memcmp(head.data, starts[i][1], len) == 0 &&
+                     (*starts[i][1] != '{' || head.len == HEAD_BYTES ||
+                      memchr(head.data, '\n', head.len) != NULL);
+    return head.len > 0;
 }
 
 /* ---- Finding --------------------------------------------------------------------------------- */
@@ -126,16 +129,13 @@ static int64_t committed_bytes(const struct krc_surplus_search *s, const struct 
 static int add_surplus(struct krc_surplus_search *s, struct krc_surplus x, int64_t size,
                        bool is_known, krc_error *error)
 {
-    struct krc_buffer head = {0};
     if (s->is_store_behind || s->lock_note.state == KRC_LOCK_NOTE_ENDED ||
         s->naming.pattern == KRC_TOPIC_DIRECTORY)
         x.origin = KRC_SURPLUS_COMMITTED;
     else if (s->lock_note.state != KRC_LOCK_NOTE_RUNNING)
         x.origin = KRC_SURPLUS_IN_DOUBT;
-    int rc = s->naming.pattern == KRC_STEM_DIRECTORY
-                 ? examine_batches(s, &x, size, is_known, &head, error)
-                 : examine_bytes(s, &x, &head, error);
-    krc_buffer_free(&head);
+    int rc = s->naming.pattern == KRC_STEM_DIRECTORY ? examine_batches(s, &x, size, is_known, error)
+                                                     : examine_bytes(s, &x, error);
     if (rc <= 0)
         return rc;
     KRC_TRY(KRC_GROW(s->list, s->count, error));

@@ -11,6 +11,7 @@
 #include "base/vec.h"
 #include "store_tables/snapshot.h"
 #include "store_tables/sinks.h"
+#include "util/cleanup.h"
 
 struct bucket_survey {
     struct krc_storage *storage;
@@ -64,22 +65,20 @@ static int load_state(void *arg, size_t index, krc_error *error)
 static int omit_topics(struct bucket_survey *s, const struct krc_manifest_scope *scope,
                        krc_error *error)
 {
-    struct krc_partition_map topics = {0};
+    KRC_AUTO(krc_partition_map_free) struct krc_partition_map topics = {0};
     struct krc_listing *l = &s->listing;
     struct krc_commit_object c;
     size_t all = l->count, kept = 0;
-    int rc = KRC_OK;
-    for (size_t i = 0; rc >= 0 && i < all; i++)
+    for (size_t i = 0; i < all; i++)
         if (krc_commit_parse_name(&c, s->storage, l->entries[i].name) &&
             scope->selects(scope->selection, c.topic, c.partition))
-            rc = krc_partition_map_add(&topics, c.topic, 0, 0, error);
-    for (size_t i = 0; rc >= 0 && i < all; i++)
+            KRC_TRY(krc_partition_map_add(&topics, c.topic, 0, 0, error));
+    for (size_t i = 0; i < all; i++)
         if (krc_commit_parse_name(&c, s->storage, l->entries[i].name) &&
             krc_partition_map_find(&topics, c.topic, 0) != NULL)
             l->entries[kept++] = l->entries[i];
     l->count = kept > 0 ? kept : all;
-    krc_partition_map_free(&topics);
-    return rc < 0 ? rc : l->count < all;
+    return l->count < all;
 }
 
 static int load_states(struct bucket_survey *s, const struct krc_manifest_scope *scope,
@@ -157,14 +156,14 @@ static int has_commit(struct bucket_survey *s, const struct krc_file_id *id, krc
     int rc = covers(s->store, id, error);
     if (rc != 0 || s->storage == NULL || (rc = covers(s->later, id, error)) != 0)
         return rc;
+    KRC_AUTO(krc_commit_free)
     struct krc_commit_object c = krc_no_commit(s->storage, id->topic, id->partition);
     char cluster_id[256];
     if (s->later == NULL)
         KRC_TRY(krc_store_open_in_memory(&s->later, c.storage->location, error));
-    if ((rc = krc_commit_read_newest(&c, error)) >= 0)
-        rc = krc_commit_restore(&c, s->later, s->group, cluster_id, error);
-    krc_commit_free(&c);
-    return rc < 0 ? rc : covers(s->later, id, error);
+    KRC_TRY(krc_commit_read_newest(&c, error));
+    KRC_TRY(krc_commit_restore(&c, s->later, s->group, cluster_id, error));
+    return covers(s->later, id, error);
 }
 
 /* A journal that has lost its newest commits, or all, has no gap in its numbers.  But an object

@@ -6,6 +6,7 @@
 
 #include "archive/file_names.h"
 #include "store_tables/sinks.h"
+#include "util/cleanup.h"
 
 struct finding {
     struct krc_store *store;
@@ -56,14 +57,13 @@ static int pass_if_older(const struct finding *f, struct krc_file_id *id, int64_
 
 static int pass_older(const struct finding *f, struct krc_storage *storage)
 {
-    struct krc_listing l = {KRC_LIST_FILES, .prefix = ""};
+    KRC_AUTO(krc_listing_free) struct krc_listing l = {KRC_LIST_FILES, .prefix = ""};
     struct krc_file_id id;
-    int rc = krc_storage_list(storage, &l, f->error);
-    for (size_t i = 0; rc >= 0 && i < l.count; i++)
+    KRC_TRY(krc_storage_list(storage, &l, f->error));
+    for (size_t i = 0; i < l.count; i++)
         if (krc_parse_file_name(&f->naming, l.entries[i].name, &id))
-            rc = pass_if_older(f, &id, l.entries[i].bytes);
-    krc_listing_free(&l);
-    return rc < 0 ? rc : KRC_OK;
+            KRC_TRY(pass_if_older(f, &id, l.entries[i].bytes));
+    return KRC_OK;
 }
 
 int krc_each_unlisted_file(struct krc_store *store, struct krc_storage *storage,

@@ -15,6 +15,7 @@
 #include "base/retry.h"
 #include "base/system.h"
 #include "kafka/security/aws/xml.h"
+#include "util/cleanup.h"
 #include "util/retry_pause.h"
 
 enum {
@@ -147,7 +148,8 @@ static int sign(const struct s3_attempt *a, struct krc_strbuf *url, struct krc_s
 static int call(struct s3_attempt *a, krc_error *error)
 {
     struct krc_s3 *s3 = a->s3;
-    struct krc_strbuf url = {0}, headers = {0};
+    KRC_AUTO(krc_strbuf_free) struct krc_strbuf url = {0};
+    KRC_AUTO(krc_strbuf_free) struct krc_strbuf headers = {0};
     struct krc_http_call call = {a->request->method,
                                  .body = a->request->body,
                                  .expected_bytes = a->request->expected_bytes,
@@ -163,15 +165,12 @@ static int call(struct s3_attempt *a, krc_error *error)
                                      &a->about_keys, error);
     if (rc == KRC_NOT_RENEWED)
         report(s3, "cannot renew the credentials", error);
-    if (rc >= 0 && (rc = sign(a, &url, &headers, error)) >= 0) {
-        call.interrupt = (struct krc_interrupt){watch_transfer, a};
-        call.url = krc_built(&url);
-        call.headers = krc_built(&headers);
-        rc = krc_http_call(&a->session, &call, &a->request->response, error);
-    }
-    krc_strbuf_free(&url);
-    krc_strbuf_free(&headers);
-    return rc;
+    KRC_TRY(rc);
+    KRC_TRY(sign(a, &url, &headers, error));
+    call.interrupt = (struct krc_interrupt){watch_transfer, a};
+    call.url = krc_built(&url);
+    call.headers = krc_built(&headers);
+    return krc_http_call(&a->session, &call, &a->request->response, error);
 }
 
 /* ---- What a response means ------------------------------------------------------------------- */

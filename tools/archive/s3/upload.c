@@ -17,6 +17,7 @@
 #include "base/random.h"
 #include "kafka/security/aws/xml.h"
 #include "archive/s3/request.h"
+#include "util/cleanup.h"
 
 enum {
     PART_BYTES = 5 << 20, /* S3's minimum; it takes 10,000 parts, so later ones are larger */
@@ -377,7 +378,7 @@ static int complete_with(const struct krc_file *file, struct krc_bytes xml, krc_
 
 static int complete(const struct krc_file *file, krc_error *error)
 {
-    struct krc_strbuf xml = {0};
+    KRC_AUTO(krc_strbuf_free) struct krc_strbuf xml = {0};
     int number = 0;
     if (!is_own_receipt(file->receipt))
         return find_object(file, KRC_STAGED_GONE, error);
@@ -388,11 +389,8 @@ static int complete(const struct krc_file *file, krc_error *error)
                   "<PartNumber>%d</PartNumber></Part>",
                   p->first->text, p->first->next->text, ++number);
     krc_build(&xml, "</CompleteMultipartUpload>");
-    int rc = krc_strbuf_check(&xml, error);
-    if (rc >= 0)
-        rc = complete_with(file, krc_built_bytes(&xml), error);
-    krc_strbuf_free(&xml);
-    return rc;
+    KRC_TRY(krc_strbuf_check(&xml, error));
+    return complete_with(file, krc_built_bytes(&xml), error);
 }
 
 int krc_upload_publish(struct krc_file *files, krc_error *error)
