@@ -12,6 +12,7 @@
 #include "base/partition_map.h"
 #include "base/side.h"
 #include "migrate/match/settings.h"
+#include "util/cleanup.h"
 
 const char krc_active_in_source[] = "it has active members in the source";
 
@@ -34,19 +35,18 @@ static const char *reason_to_stay(const struct krc_change *c)
 /* A group stays as a whole, because its consumers must not start with only some of their offsets. */
 static int hold_back_groups(krc_plan *plan, krc_error *error)
 {
+    KRC_AUTO(krc_partition_map_free)
     struct krc_partition_map staying = {0}; /* groups, each with the index of its first reason */
-    int rc = KRC_OK;
-    for (size_t i = 0; rc >= 0 && i < plan->count; i++)
+    for (size_t i = 0; i < plan->count; i++)
         if (reason_to_stay(&plan->list[i].change) != NULL)
-            rc = krc_partition_map_add(&staying, plan->list[i].change.group, 0, i, error);
-    for (size_t i = 0; rc >= 0 && i < plan->count; i++) {
+            KRC_TRY(krc_partition_map_add(&staying, plan->list[i].change.group, 0, i, error));
+    for (size_t i = 0; i < plan->count; i++) {
         struct krc_change *c = &plan->list[i].change;
         const size_t *cause = krc_partition_map_find(&staying, c->group, 0);
         if (cause != NULL && is_undecided(c) && c->warning == NULL)
             c->warning = reason_to_stay(&plan->list[*cause].change);
     }
-    krc_partition_map_free(&staying);
-    return rc < 0 ? rc : KRC_OK;
+    return KRC_OK;
 }
 
 static void decide(const krc_plan *plan, struct krc_change *c)

@@ -18,6 +18,7 @@
 #include "migrate/other_histories.h"
 #include "migrate/services.h"
 #include "migrate/skipped_work.h"
+#include "util/cleanup.h"
 
 /* ---- Names in the target --------------------------------------------------------------------- */
 
@@ -104,13 +105,11 @@ static int add_change(struct planning *p, const struct krc_committed *row,
 static int add_changes(struct planning *p)
 {
     const struct krc_committed *row;
-    struct krc_partition_map names = {0};
-    int rc = KRC_OK;
-    for (size_t i = 0; rc >= 0 && (row = krc_committed_at(p->offsets, i)) != NULL; i++)
+    KRC_AUTO(krc_partition_map_free) struct krc_partition_map names = {0};
+    for (size_t i = 0; (row = krc_committed_at(p->offsets, i)) != NULL; i++)
         if (row->offset >= 0)
-            rc = add_change(p, row, &names);
-    krc_partition_map_free(&names);
-    return rc;
+            KRC_TRY(add_change(p, row, &names));
+    return KRC_OK;
 }
 
 /* ---- The logs -------------------------------------------------------------------------------- */

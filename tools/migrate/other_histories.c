@@ -13,6 +13,7 @@
 #include "consumer/private.h"
 #include "migrate/applying.h"
 #include "migrate/match/migrate.h"
+#include "util/cleanup.h"
 
 struct second_search {
     krc *from, *to;
@@ -117,17 +118,15 @@ static int search_in_history(const struct second_search *s, struct krc_migration
 
 static int search_histories_of_side(struct second_search *s)
 {
-    int rc = KRC_OK;
-    while (rc >= 0 && advance_history(s)) {
-        struct krc_migration *results = calloc(s->plan->count, sizeof *results);
+    while (advance_history(s)) {
+        KRC_AUTO_PTR(free) struct krc_migration *results = calloc(s->plan->count, sizeof *results);
+        KRC_AUTO_PTR(free)
         struct krc_migration **searches = calloc(s->plan->count, sizeof *searches);
-        rc = results == NULL || searches == NULL
-                 ? krc_fail_nomem(s->error, s->plan->count * sizeof *results)
-                 : search_in_history(s, results, searches);
-        free(results);
-        free(searches);
+        if (results == NULL || searches == NULL)
+            return krc_fail_nomem(s->error, s->plan->count * sizeof *results);
+        KRC_TRY(search_in_history(s, results, searches));
     }
-    return rc;
+    return KRC_OK;
 }
 
 int krc_search_other_histories(krc *from, krc *to, const struct krc_migrate_options *options,

@@ -18,6 +18,7 @@
 #include "base/vec.h"
 #include "migrate/suggestions.h"
 #include "migrate/summary.h"
+#include "util/cleanup.h"
 
 /* The state of its plan, which has a change for each partition of the moves. */
 struct undo {
@@ -166,21 +167,19 @@ static int find_leftovers(const krc_plan *plan, krc_error *error)
 {
     struct undo *u = plan->state;
     const struct krc_committed *row;
-    const struct undone undone = {krc_committed_list_new(), krc_committed_list_new(),
-                                  krc_committed_list_new()};
+    KRC_AUTO_PTR(krc_committed_list_free) krc_committed_list *topics = krc_committed_list_new();
+    KRC_AUTO_PTR(krc_committed_list_free) krc_committed_list *groups = krc_committed_list_new();
+    KRC_AUTO_PTR(krc_committed_list_free) krc_committed_list *advanced = krc_committed_list_new();
+    const struct undone undone = {.topics = topics, .groups = groups, .advanced = advanced};
     krc_committed_list_free(u->leftovers);
     u->leftovers = krc_committed_list_new();
-    bool has_lists = undone.topics != NULL && undone.groups != NULL && undone.advanced != NULL &&
-                     u->leftovers != NULL;
-    int rc =
-        has_lists ? index_moves(plan, &undone, error) : krc_fail_nomem(error, sizeof *u->leftovers);
-    for (size_t i = 0; rc >= 0 && (row = krc_committed_at(plan->old_offsets, i)) != NULL; i++)
+    if (topics == NULL || groups == NULL || advanced == NULL || u->leftovers == NULL)
+        return krc_fail_nomem(error, sizeof *u->leftovers);
+    KRC_TRY(index_moves(plan, &undone, error));
+    for (size_t i = 0; (row = krc_committed_at(plan->old_offsets, i)) != NULL; i++)
         if (is_leftover(plan, &undone, row))
-            rc = krc_committed_add(u->leftovers, row, error);
-    krc_committed_list_free(undone.topics);
-    krc_committed_list_free(undone.groups);
-    krc_committed_list_free(undone.advanced);
-    return rc;
+            KRC_TRY(krc_committed_add(u->leftovers, row, error));
+    return KRC_OK;
 }
 
 static void advise_delete(const struct undo *u, const struct krc_suggested *s,

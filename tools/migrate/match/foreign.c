@@ -10,6 +10,7 @@
 #include "base/index.h"
 #include "base/vec.h"
 #include "migrate/match/writers.h"
+#include "util/cleanup.h"
 
 enum {
     REACH_LEAST = 1000000,
@@ -488,12 +489,11 @@ static int compare_logs(const struct krc_search *s, int64_t place, struct krc_wr
 /* A later record may show whose an earlier one is.  Then the runs are judged again. */
 static int find_foreign(const struct krc_search *s, int64_t place, krc_error *error)
 {
-    struct krc_writers writers = {0};
-    int rc = compare_logs(s, place, &writers, error);
-    if (rc >= 0 && krc_writers_expose_trusted(&writers))
-        rc = compare_logs(s, place, &writers, error);
-    krc_writers_free(&writers);
-    return rc;
+    KRC_AUTO(krc_writers_free) struct krc_writers writers = {0};
+    KRC_TRY(compare_logs(s, place, &writers, error));
+    if (krc_writers_expose_trusted(&writers))
+        KRC_TRY(compare_logs(s, place, &writers, error));
+    return KRC_OK;
 }
 
 int krc_foreign_find(const struct krc_search *s, const struct krc_migration *m,

@@ -10,6 +10,7 @@
 
 #include "base/vec.h"
 #include "scan/scan.h"
+#include "util/cleanup.h"
 
 /* ---- Offsets --------------------------------------------------------------------------------- */
 
@@ -55,20 +56,19 @@ static int load_offsets(struct krc_migrate_log *const *logs, size_t count, krc_e
         total += query_count(logs[i]);
     if (total == 0)
         return KRC_OK;
-    struct krc_offset_query *queries = calloc(total, sizeof *queries);
+    KRC_AUTO_PTR(free) struct krc_offset_query *queries = calloc(total, sizeof *queries);
     if (queries == NULL)
         return krc_fail_nomem(error, total * sizeof *queries);
     for (size_t i = 0, at = 0; i < count; at += query_count(logs[i++]))
         put_queries(logs[i], queries + at);
-    int rc = krc_list_offsets(logs[0]->handle, queries, total, error);
-    for (size_t i = 0, at = 0; rc >= 0 && i < count; i++) {
+    KRC_TRY(krc_list_offsets(logs[0]->handle, queries, total, error));
+    for (size_t i = 0, at = 0; i < count; i++) {
         size_t asked = query_count(logs[i]);
         if (asked > 0)
             take_answers(logs[i], queries + at);
         at += asked;
     }
-    free(queries);
-    return rc;
+    return KRC_OK;
 }
 
 /* ---- Records --------------------------------------------------------------------------------- */

@@ -30,6 +30,7 @@
 
 #include "base/base64.h"
 #include "base/bytes.h"
+#include "util/cleanup.h"
 #include "util/commit_metadata.h"
 #include "base/decimal.h"
 #include "base/json.h"
@@ -316,36 +317,28 @@ static int read_previous(struct krc_report *report, const struct krc_json *line,
     return previous->metadata == NULL ? krc_fail_nomem(error, metadata->count) : KRC_OK;
 }
 
-static int read_move(struct krc_report *report, const struct krc_json *line,
-                     struct krc_reported_move *move, krc_error *error)
-{
-    struct krc_committed *row = &move->row;
-    const char *id = krc_json_text_of(line, "toTopicId");
-    const char *topic = krc_json_member(line, "toTopic") != NULL ? "toTopic" : "topic";
-    row->partition = (int32_t)krc_json_natural_of(line, "partition", INT32_MAX);
-    row->offset = krc_json_natural_of(line, "toOffset", INT64_MAX);
-    move->is_committed = is_true(line, "committed");
-    if (row->partition < 0 || row->offset < 0 ||
-        (id != NULL && (strlen(id) != KRC_UUID_LETTERS || !krc_uuid_parse(id, &row->topic_id))))
-        return 0;
-    KRC_TRY(read_text(report, line, "group", &move->group, error));
-    KRC_TRY(read_text(report, line, "to", &move->to, error));
-    KRC_TRY(read_text(report, line, "toGroup", &row->group, error));
-    KRC_TRY(read_text(report, line, topic, &row->topic, error));
-    KRC_TRY(read_previous(report, line, &move->previous, error));
-    return move->group != NULL && move->to != NULL && row->group != NULL && row->topic != NULL &&
-           krc_is_topic_name(row->topic, strlen(row->topic));
-}
-
 int krc_report_read_move(struct krc_report *report, const struct krc_report_line *line,
                          struct krc_reported_move *move, krc_error *error)
 {
-    struct krc_json *root;
+    KRC_AUTO_PTR(krc_json_free) struct krc_json *root = NULL;
     *move = (struct krc_reported_move){.line = line};
     KRC_TRY(krc_json_parse(&root, line->whole, error));
-    int rc = read_move(report, root, move, error);
-    krc_json_free(root);
-    return rc;
+    struct krc_committed *row = &move->row;
+    const char *id = krc_json_text_of(root, "toTopicId");
+    const char *topic = krc_json_member(root, "toTopic") != NULL ? "toTopic" : "topic";
+    row->partition = (int32_t)krc_json_natural_of(root, "partition", INT32_MAX);
+    row->offset = krc_json_natural_of(root, "toOffset", INT64_MAX);
+    move->is_committed = is_true(root, "committed");
+    if (row->partition < 0 || row->offset < 0 ||
+        (id != NULL && (strlen(id) != KRC_UUID_LETTERS || !krc_uuid_parse(id, &row->topic_id))))
+        return 0;
+    KRC_TRY(read_text(report, root, "group", &move->group, error));
+    KRC_TRY(read_text(report, root, "to", &move->to, error));
+    KRC_TRY(read_text(report, root, "toGroup", &row->group, error));
+    KRC_TRY(read_text(report, root, topic, &row->topic, error));
+    KRC_TRY(read_previous(report, root, &move->previous, error));
+    return move->group != NULL && move->to != NULL && row->group != NULL && row->topic != NULL &&
+           krc_is_topic_name(row->topic, strlen(row->topic));
 }
 
 /* Counts are limited, so that those of all partitions can be added. */

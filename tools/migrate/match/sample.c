@@ -3,6 +3,8 @@
  */
 #include "migrate/match/sample.h"
 
+#include "util/cleanup.h"
+
 /* ---- One log --------------------------------------------------------------------------------- */
 
 struct scan {
@@ -186,21 +188,17 @@ static int scan_others(struct krc_search *s, struct krc_copy_sample *sample, krc
 int krc_sample_look_elsewhere(const struct krc_search *search, struct krc_copy_sample *sample,
                               krc_error *error)
 {
+    KRC_AUTO(krc_search_free)
     struct krc_search s = {.to = search->to,
                            .slack_ms = search->slack_ms,
                            .timed = search->timed,
                            .is_back = search->is_back};
     if (sample->miss_count == 0)
         return KRC_OK;
-    int rc = krc_window_init(&s.window, KRC_MISSES, error);
-    for (size_t i = 0; rc >= 0 && i < sample->miss_count; i++)
+    KRC_TRY(krc_window_init(&s.window, KRC_MISSES, error));
+    for (size_t i = 0; i < sample->miss_count; i++)
         (void)krc_window_add_left(&s.window, &sample->misses[i]);
-    if (rc >= 0)
-        rc = krc_window_index(&s.window, error);
-    if (rc >= 0) {
-        krc_search_measure(&s);
-        rc = scan_others(&s, sample, error);
-    }
-    krc_search_free(&s);
-    return rc;
+    KRC_TRY(krc_window_index(&s.window, error));
+    krc_search_measure(&s);
+    return scan_others(&s, sample, error);
 }

@@ -10,6 +10,7 @@
 #include "base/topic_partition.h"
 #include "base/uuid.h"
 #include "base/vec.h"
+#include "util/cleanup.h"
 
 int krc_documents_add(struct krc_documents *all, const char *name, struct krc_document **added,
                       krc_error *error)
@@ -162,10 +163,10 @@ static int rewrite_document(struct krc_document *d, const struct krc_site *sites
 int krc_documents_rewrite(struct krc_documents *all, krc_error *error)
 {
     size_t size = (all->site_count + 1) * EDITS_OF_SITE * sizeof(struct token_edit);
-    struct token_edit *edits = malloc(size);
-    int rc = edits == NULL ? krc_fail_nomem(error, size) : KRC_OK;
-    for (size_t i = 0; rc >= 0 && i < all->count; i++)
-        rc = rewrite_document(&all->list[i], all->sites, edits, error);
-    free(edits);
-    return rc;
+    KRC_AUTO_PTR(free) struct token_edit *edits = malloc(size);
+    if (edits == NULL)
+        return krc_fail_nomem(error, size);
+    for (size_t i = 0; i < all->count; i++)
+        KRC_TRY(rewrite_document(&all->list[i], all->sites, edits, error));
+    return KRC_OK;
 }

@@ -6,6 +6,7 @@
 #include "base/vec.h"
 #include "migrate/translate/checkpoint.h"
 #include "migrate/translate/files.h"
+#include "util/cleanup.h"
 
 /* With the lowest offset first; the end of a log is the highest. */
 static int by_site_offset(const void *left, const void *right)
@@ -48,17 +49,14 @@ static int read_checkpoint_positions(const krc_admin *admin, const char *path,
                                      const struct krc_offsets_file *in)
 {
     struct krc_spark_checkpoint checkpoint = {.path = path};
-    struct krc_documents all = {0};
-    int rc = krc_spark_checkpoint_read(&checkpoint, &all, in->error);
-    if (rc >= 0 && checkpoint.unstarted != NULL)
-        rc = krc_fail(in->error, KRC_E_CORRUPT,
-                      "%s is damaged: sources/%s/0 is missing, which holds the start offsets of "
-                      "the planned batch",
-                      path, checkpoint.unstarted);
-    if (rc >= 0)
-        rc = add_positions(admin, &all, in);
-    krc_documents_free(&all);
-    return rc;
+    KRC_AUTO(krc_documents_free) struct krc_documents all = {0};
+    KRC_TRY(krc_spark_checkpoint_read(&checkpoint, &all, in->error));
+    if (checkpoint.unstarted != NULL)
+        return krc_fail(in->error, KRC_E_CORRUPT,
+                        "%s is damaged: sources/%s/0 is missing, which holds the start offsets of "
+                        "the planned batch",
+                        path, checkpoint.unstarted);
+    return add_positions(admin, &all, in);
 }
 
 static int read_file_positions(const char *path, struct krc_offsets_file *in)
@@ -91,24 +89,22 @@ static int resolve_log_ends(krc_admin *admin, const char *path, krc_committed_li
                             krc_error *error)
 {
     const struct krc_committed *row;
-    krc_committed_list *ends = krc_committed_list_new();
-    krc_lag_list *lags = NULL;
-    int rc = ends == NULL ? krc_fail_nomem(error, sizeof *ends) : KRC_OK;
-    for (size_t i = 0; rc >= 0 && (row = krc_committed_at(list, i)) != NULL; i++)
+    KRC_AUTO_PTR(krc_committed_list_free) krc_committed_list *ends = krc_committed_list_new();
+    KRC_AUTO_PTR(krc_lag_list_free) krc_lag_list *lags = NULL;
+    if (ends == NULL)
+        return krc_fail_nomem(error, sizeof *ends);
+    for (size_t i = 0; (row = krc_committed_at(list, i)) != NULL; i++)
         if (row->offset < 0)
-            rc = krc_committed_put(ends, row->group, row->topic, row->partition, -1, error);
-    if (rc >= 0 && (row = krc_committed_at(ends, 0)) != NULL)
-        rc = krc_admin_has_logs(admin)
-                 ? krc_admin_measure_lag(admin, ends, NULL, &lags, error)
-                 : krc_fail(error, KRC_E_STATE,
+            KRC_TRY(krc_committed_put(ends, row->group, row->topic, row->partition, -1, error));
+    if ((row = krc_committed_at(ends, 0)) != NULL) {
+        if (!krc_admin_has_logs(admin))
+            return krc_fail(error, KRC_E_STATE,
                             "%s: %s-%d has the offset -1 (latest) or -2 (earliest), which krc must "
                             "look up: name a cluster or a log directory",
                             krc_location_name(path), row->topic, (int)row->partition);
-    if (rc >= 0)
-        rc = take_log_ends(list, lags, error);
-    krc_lag_list_free(lags);
-    krc_committed_list_free(ends);
-    return rc;
+        KRC_TRY(krc_admin_measure_lag(admin, ends, NULL, &lags, error));
+    }
+    return take_log_ends(list, lags, error);
 }
 
 int krc_admin_read_offsets(krc_admin *admin, const char *path, const krc_options *options,

@@ -13,6 +13,7 @@
 #include "migrate/translate/files.h"
 #include "base/partition_map.h"
 #include "base/system.h"
+#include "util/cleanup.h"
 #include "util/tree.h"
 
 enum { COPY_DEPTH_MAX = 16 };
@@ -97,17 +98,14 @@ static int write_output_file(struct publishing *p, const struct krc_buffer *cont
 
 static int copy_or_replace(struct publishing *p, const struct stat *status)
 {
-    struct krc_buffer sums = {0};
+    KRC_AUTO(krc_buffer_free) struct krc_buffer sums = {0};
     const size_t *i = krc_partition_map_find(&p->replaced, p->from, BY_DOCUMENT);
     if (i != NULL)
         return write_output_file(p, &p->all->list[*i].output, status);
     if ((i = krc_partition_map_find(&p->replaced, p->from, BY_ITS_SUMS)) == NULL)
         return write_output_file(p, NULL, status);
-    int rc = krc_hadoop_sums(&p->all->list[*i].output, &sums, p->error);
-    if (rc >= 0)
-        rc = write_output_file(p, &sums, status);
-    krc_buffer_free(&sums);
-    return rc;
+    KRC_TRY(krc_hadoop_sums(&p->all->list[*i].output, &sums, p->error));
+    return write_output_file(p, &sums, status);
 }
 
 /* ---- Directories ----------------------------------------------------------------------------- */

@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/partition_map.h"
 #include "base/vec.h"
+#include "util/cleanup.h"
 
 struct krc_translation {
     const char *name; /* of the input */
@@ -238,18 +239,20 @@ static int check_named_topics(const struct translating *g)
 
 static int search_sites(const struct translating *g, bool of_history, krc_plan **plan)
 {
-    krc_committed_list *rows = krc_committed_list_new();
-    int rc = rows == NULL ? krc_fail_nomem(g->error, sizeof *rows) : KRC_OK;
+    KRC_AUTO_PTR(krc_committed_list_free) krc_committed_list *rows = krc_committed_list_new();
+    if (rows == NULL)
+        return krc_fail_nomem(g->error, sizeof *rows);
     for (struct krc_site *s = g->t->documents.sites; s < end_of_sites(g->t); s++) {
-        if (rc >= 0 && s->from.offset >= 0 && (s->role == KRC_SITE_HISTORY) == of_history &&
+        if (s->from.offset >= 0 && (s->role == KRC_SITE_HISTORY) == of_history &&
             translates_topic(g, s->from.topic))
-            rc = krc_committed_put_full(rows, s->place, s->from.topic, s->partition, s->from.offset,
-                                        s->from.epoch, s->metadata, &s->from.topic_id, g->error);
+            KRC_TRY(krc_committed_put_full(rows, s->place, s->from.topic, s->partition,
+                                           s->from.offset, s->from.epoch, s->metadata,
+                                           &s->from.topic_id, g->error));
     }
-    if (rc >= 0 && krc_committed_count(rows) > 0)
-        rc = krc_find_in_copy(g->source, g->target, rows, g->options, of_history, plan, g->error);
-    krc_committed_list_free(rows);
-    return rc;
+    if (krc_committed_count(rows) > 0)
+        KRC_TRY(
+            krc_find_in_copy(g->source, g->target, rows, g->options, of_history, plan, g->error));
+    return KRC_OK;
 }
 
 /* NULL: the plan does not have the site. */
