@@ -10,6 +10,7 @@
 
 #include "base/error.h"
 #include "base/nearest.h"
+#include "util/cleanup.h"
 
 struct existing_place {
     const char *topic;
@@ -45,21 +46,17 @@ int krc_find_unmatched(const struct krc_existing *known, const struct krc_topic_
                        size_t **unknown, size_t *count, krc_error *error)
 {
     struct existing_place place;
-    bool *found = calloc(selection->count + 1, sizeof *found);
+    KRC_AUTO_PTR(free) bool *found = calloc(selection->count + 1, sizeof *found);
     *unknown = found == NULL ? NULL : calloc(selection->count + 1, sizeof **unknown);
     *count = 0;
-    if (*unknown == NULL) {
-        free(found);
+    if (*unknown == NULL)
         return krc_fail_nomem(error, selection->count * sizeof **unknown);
-    }
-    int rc = KRC_OK;
-    for (size_t at = 0; rc >= 0 && next_existing(known, &at, &place);)
-        rc = krc_topic_set_mark(selection, place.topic, place.partition, found, error);
-    for (size_t i = 0; rc >= 0 && i < selection->count; i++)
+    for (size_t at = 0; next_existing(known, &at, &place);)
+        KRC_TRY(krc_topic_set_mark(selection, place.topic, place.partition, found, error));
+    for (size_t i = 0; i < selection->count; i++)
         if (!found[i])
             (*unknown)[(*count)++] = i;
-    free(found);
-    return rc;
+    return KRC_OK;
 }
 
 static int missing_name(const struct krc_existing *known, const char *topic, krc_error *error)

@@ -11,6 +11,7 @@
 #include "base/vec.h"
 #include "consumer/private.h"
 #include "scope/missing.h"
+#include "util/cleanup.h"
 #include "window/window.h"
 
 struct topic_search {
@@ -150,17 +151,17 @@ static int refuse_empty_scope(const struct topic_search *s)
 static int load_selected_topics(const struct topic_search *s)
 {
     const struct krc_topic_set *topics = s->scope->topics;
-    const char **names = krc_topic_set_names(topics);
+    KRC_AUTO_PTR(free) const char **names = krc_topic_set_names(topics);
     size_t count = 0;
     if (names == NULL)
         return krc_fail_nomem(s->error, topics->count * sizeof *names);
     for (size_t i = 0; i < topics->count; i++)
         if (names[i][0] != '^')
             names[count++] = names[i];
-    int rc = count > 0 ? krc_load_topics(s->handle, names, count, s->error) : KRC_OK;
-    free(names);
+    if (count > 0)
+        KRC_TRY(krc_load_topics(s->handle, names, count, s->error));
     bool needs_all = count == 0 || count < topics->count;
-    return rc >= 0 && needs_all ? krc_load_topics(s->handle, NULL, 0, s->error) : rc;
+    return needs_all ? krc_load_topics(s->handle, NULL, 0, s->error) : KRC_OK;
 }
 
 /* Sets found[i] if the i-th entry of the set selects any partition. */
@@ -215,18 +216,16 @@ int krc_scope_load(const struct krc_scope *scope, krc *handle, struct krc_ranges
         scope, handle,
         .known = {is_cluster ? "the cluster has no" : "the log directories have no", handle},
         is_cluster, .error = error};
-    bool *found = calloc(scope->topics->count + 1, sizeof *found);
+    KRC_AUTO_PTR(free) bool *found = calloc(scope->topics->count + 1, sizeof *found);
     *ranges = (struct krc_ranges){0};
     if (found == NULL)
         return krc_fail_nomem(error, scope->topics->count);
     if (scope->use != KRC_SCOPE_INSPECTED)
         report_absent_folders(&s);
-    int rc = load_and_select(&s, ranges, found);
-    for (size_t i = 0; rc >= 0 && i < scope->topics->count; i++)
+    KRC_TRY(load_and_select(&s, ranges, found));
+    for (size_t i = 0; i < scope->topics->count; i++)
         if (!found[i])
-            rc = report_unmatched(&s, i);
-    free(found);
-    KRC_TRY(rc);
+            KRC_TRY(report_unmatched(&s, i));
     if (!s.has_missed)
         KRC_TRY(krc_topic_set_each_named(scope->topics, report_missing_partition, &s));
     return ranges->count > 0 ? KRC_OK : refuse_empty_scope(&s);
