@@ -12,6 +12,7 @@
 #include "scan/derive.h"
 #include "consumer/private.h"
 #include "consumer/source/places.h"
+#include "util/cleanup.h"
 #include "window/backup_window.h"
 #include "admin/settings/deleted_start.h"
 
@@ -74,31 +75,30 @@ static int settle_starts(krc *handle, struct krc_offset_query *queries,
 {
     static const struct krc_scan_ops ops = {.failure = ignore_range_failure};
     const krc_config *config = handle->config;
+    KRC_AUTO_PTR(krc_close) krc *waiter = NULL;
+    KRC_AUTO(krc_scan_clear)
     struct krc_scan scan = {.ops = &ops,
                             .timeout_ms = config->window_wait_ms + config->api_timeout_ms};
     struct krc_position at;
-    int rc = KRC_OK;
-    for (size_t i = 0; rc >= 0 && i < count; i++) {
+    for (size_t i = 0; i < count; i++) {
         const struct krc_offset_query *q = &queries[i];
         if (!has_found_time(q) || ends[2 * i].offset <= ends[2 * i + 1].offset ||
             q->timestamp_ms <= 0 || q->timestamp_ms > krc_now_ms())
             continue;
-        if (scan.handle == NULL)
-            rc = open_waiter(&scan.handle, handle, error);
-        if (rc >= 0)
-            rc = krc_scan_add(&scan, q->topic, q->partition, q->offset,
-                              KRC_UNTIL_TIME(q->timestamp_ms), NULL, error);
+        if (waiter == NULL)
+            KRC_TRY(open_waiter(&waiter, handle, error));
+        scan.handle = waiter;
+        KRC_TRY(krc_scan_add(&scan, q->topic, q->partition, q->offset,
+                             KRC_UNTIL_TIME(q->timestamp_ms), NULL, error));
     }
-    if (rc >= 0 && scan.handle != NULL)
-        rc = krc_scan_run(&scan, error);
-    for (struct krc_offset_query *q = queries;
-         rc >= 0 && scan.handle != NULL && q < queries + count; q++)
-        if (has_found_time(q) && krc_position(scan.handle, q->topic, q->partition, &at) == KRC_OK &&
+    if (waiter == NULL)
+        return KRC_OK;
+    KRC_TRY(krc_scan_run(&scan, error));
+    for (struct krc_offset_query *q = queries; q < queries + count; q++)
+        if (has_found_time(q) && krc_position(waiter, q->topic, q->partition, &at) == KRC_OK &&
             at.read.delivered > 0)
             q->offset = at.position;
-    krc_scan_clear(&scan);
-    krc_close(scan.handle);
-    return rc;
+    return KRC_OK;
 }
 
 static void spend_window_wait(krc_config *config, int64_t begun_ms)
