@@ -3,7 +3,6 @@
 #
 #     check.sh MACHINE
 set -eu
-export C_STD=c11 # the cross compilers and the clang of Debian 12 do not know C23
 machine=$1
 build=build/arch/$machine
 root=$PWD/$build/root
@@ -37,7 +36,7 @@ run_tests() { # run_tests VARIABLE=VALUE...
         WITHOUT_ISAL=1 WITHOUT_CURL=1 WITHOUT_KERBEROS=1 WITHOUT_PROTOBUF=1 "$@" portable
 }
 
-emulate() { # emulate ARCHITECTURE TRIPLE EMULATOR COMPILER [LDFLAGS]
+emulate() { # emulate ARCHITECTURE TRIPLE EMULATOR
     make_root "$1"
     libs=$root/usr/lib/$2
     loader=$(find "$root/lib/$2/" -maxdepth 1 -name 'ld*.so.*')
@@ -50,8 +49,8 @@ emulate() { # emulate ARCHITECTURE TRIPLE EMULATOR COMPILER [LDFLAGS]
     export OPENSSL_MODULES="$libs/ossl-modules" # for old PKCS12 files
     export GCONV_PATH="$libs/gconv"             # for UTF-16
     export PKG_CONFIG_LIBDIR="$libs/pkgconfig" PKG_CONFIG_SYSROOT_DIR="$root"
-    run_tests CC="$4 --sysroot=$root" LDFLAGS="-Wl,-rpath-link,$libs:$root/lib/$2 ${5:-}" \
-        EMULATOR="$run"
+    run_tests CC="clang-22 --target=$2 --sysroot=$root" EMULATOR="$run" \
+        LDFLAGS="-fuse-ld=lld -Wl,-rpath-link,$libs:$root/lib/$2"
 }
 
 # The headers of the libraries, without those of this machine's C library.
@@ -64,6 +63,7 @@ link_headers() {
 }
 
 use_musl() {
+    export REALGCC=gcc # musl-gcc would run Debian's own, which may be too old
     link_headers
     mkdir -p "$root/lib"
     ln -sf "/usr/lib/$(gcc -print-multiarch)"/lib*.a "$root/lib"
@@ -74,7 +74,9 @@ use_musl() {
     # Like the static command, these programs cannot load Debian's modules of OpenSSL.
     musl-gcc -O2 -fPIC -I. -isystem "$root/include" -c packaging/static.c -o "$root/static.o"
     static="$root/static.o -Wl,--wrap=EVP_rc2_40_cbc,--wrap=getaddrinfo"
-    run_tests CC="musl-gcc -isystem $root/include" LINK_OPENSSL=1 LINK_PCRE2=1 \
+    # Before musl 1.2.5, string.h and libgen.h declare basename in ways that conflict in C23.
+    mkdir -p "$root/mended" && echo 'char *dirname(char *);' >"$root/mended/libgen.h"
+    run_tests CC="musl-gcc -I$root/mended -isystem $root/include" LINK_OPENSSL=1 LINK_PCRE2=1 \
         LDFLAGS="-L$root/lib $root/glibc_names.o $static" \
         LIBS="-luv -lsqlite3 -lzstd -llz4 -lz -lssl -lcrypto -lpcre2-8 -lstdc++"
 }
@@ -131,10 +133,10 @@ link_for_macos() {
 }
 
 case $machine in
-s390x) emulate s390x s390x-linux-gnu qemu-s390x s390x-linux-gnu-gcc ;;
-armhf) emulate armhf arm-linux-gnueabihf qemu-arm arm-linux-gnueabihf-gcc ;;
-arm64) emulate arm64 aarch64-linux-gnu qemu-aarch64 "clang --target=aarch64-linux-gnu" -fuse-ld=lld ;;
-i386) emulate i386 i386-linux-gnu "" "clang --target=x86_64-linux-gnu -m32" -fuse-ld=lld ;;
+s390x) emulate s390x s390x-linux-gnu qemu-s390x ;;
+armhf) emulate armhf arm-linux-gnueabihf qemu-arm ;;
+arm64) emulate arm64 aarch64-linux-gnu qemu-aarch64 ;;
+i386) emulate i386 i386-linux-gnu "" ;;
 musl) use_musl ;;
 macos) link_for_macos ;;
 freebsd)
