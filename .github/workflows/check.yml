@@ -40,9 +40,9 @@ jobs:
     runs-on: ubuntu-latest
     container: debian:bookworm
     steps:
-      - run: apt-get update && apt-get install -y git make
+      - run: apt-get update && apt-get install -y git make clang-22 # GCC 12 does not know C23
       - uses: actions/checkout@v4
-      - run: scripts/setup deb && make deb
+      - run: scripts/setup deb && CC=clang-22 make deb
       - uses: actions/upload-artifact@v4
         with:
           name: packages
