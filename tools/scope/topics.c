@@ -213,9 +213,12 @@ int krc_scope_load(const struct krc_scope *scope, krc *handle, struct krc_ranges
 {
     bool is_cluster = handle->client != NULL;
     struct topic_search s = {
-        scope, handle,
-        .known = {is_cluster ? "the cluster has no" : "the log directories have no", handle},
-        is_cluster, .error = error};
+        .scope = scope,
+        .handle = handle,
+        .known = {.has_no = is_cluster ? "the cluster has no" : "the log directories have no",
+                  .handle = handle},
+        .is_cluster = is_cluster,
+        .error = error};
     KRC_AUTO_PTR(free) bool *found = calloc(scope->topics->count + 1, sizeof *found);
     *ranges = (struct krc_ranges){0};
     if (found == NULL)
