@@ -31,7 +31,7 @@ START_TEST(secrets_are_hidden)
     }
     ck_assert_str_eq(hidden("pwd=a", 6), "pwd=");
     ck_assert_str_eq(hidden("s3://a:b@host", 16), "s3://[hidden]@h");
-    ck_assert_str_eq(KRC_SHELL("--store", "pg://u:p@host"), "--store <...>");
+    ck_assert_int_eq(strcmp(KRC_SHELL("--store", "pg://u:p@host"), "--store <...>"), 0);
 }
 END_TEST
 

@@ -37,9 +37,9 @@ START_TEST(a_name_is_exact_or_left_out)
     char quotes[200] = "";
     memset(quotes, '\'', sizeof quotes - 1);
     expect_words(KRC_SHELL("-g", "a\nb"), "a\nb");
-    ck_assert_str_eq(KRC_SHELL("-g", quotes), "-g <...>");
-    ck_assert_str_eq(shell_argument("-g", "a\nb").text, "-g <...>");
-    ck_assert_str_eq(shell_argument("-g", quotes).text, "-g <...>");
+    ck_assert_int_eq(strcmp(KRC_SHELL("-g", quotes), "-g <...>"), 0);
+    ck_assert_int_eq(strcmp(shell_argument("-g", "a\nb").text, "-g <...>"), 0);
+    ck_assert_int_eq(strcmp(shell_argument("-g", quotes).text, "-g <...>"), 0);
 }
 END_TEST
 
