@@ -2,11 +2,16 @@
 # pyproject.toml and python/hatch_build.py.
 
 PACKAGE := $(BUILD)/python/krc
-PYTHON_INCLUDE = $(shell python3 -c 'import sysconfig; print(sysconfig.get_path("include"))')
+HEADERS_OF := python3
+PYTHON_INCLUDE = $(shell $(HEADERS_OF) -c 'import sysconfig; print(sysconfig.get_path("include"))')
 
 EXTENSION := $(BUILD)/extension/_lists.abi3.so
-$(EXTENSION): CHECKS = $(if $(filter asan,$(VARIANT)),$(CFLAGS_asan),$(HARDEN))
-$(EXTENSION): $(wildcard python/*.[ch]) $(BUILD)/$(SHARED)
+# Most users have a newer Python than .python-version names.  The scenario "python" tests with it.
+export NEWEST_PYTHON    := python3.15
+export NEWEST_EXTENSION := $(BUILD)/extension/newest/_lists.abi3.so
+$(NEWEST_EXTENSION): private HEADERS_OF := $(NEWEST_PYTHON)
+$(EXTENSION) $(NEWEST_EXTENSION): CHECKS = $(if $(filter asan,$(VARIANT)),$(CFLAGS_asan),$(HARDEN))
+$(EXTENSION) $(NEWEST_EXTENSION): $(wildcard python/*.[ch]) $(BUILD)/$(SHARED)
 	@mkdir -p $(@D)
 	$(Q)$(CC) -std=c23 -O2 -fPIC $(LINK_EXTENSION) $(CHECKS) $(CPPFLAGS) $(WARN) -Wno-missing-prototypes \
 	    -fvisibility=hidden -Iinclude -I. -Itools -isystem "$(PYTHON_INCLUDE)" $(filter %.c,$^) -o $@
@@ -69,5 +74,5 @@ wheel: $(PACKAGE)/_lists.abi3.so $(WHEEL_PROTOBUF) $(WHEEL_TOOLS)/bin/hatchling 
 check-pip: wheel ## install with pip, uv and pipx: from a checkout, git, the sdist and the wheel
 	@KRC=$(BUILD)/krc sh tests/tooling/pip/slow.sh $(WHEELS)/*.whl
 
-check-brokers: $(if $(filter python,$(or $(SCENARIOS),python)),wheel $(PYTHON_NEEDS))
+check-brokers: $(if $(filter python,$(or $(SCENARIOS),python)),wheel $(PYTHON_NEEDS) $(NEWEST_EXTENSION))
 check-brokers: $(if $(filter migrate,$(SCENARIOS)),$(PACKAGE)/_lists.abi3.so)

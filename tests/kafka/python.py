@@ -1,19 +1,39 @@
 """Installs the wheel as a user would, and runs tests/unit/python with it, including those with a
-broker."""
+broker.  That is done with the newest Python, because all other suites run with that of
+.python-version."""
 import glob
 import os
 import platform
 import re
+import shutil
 import subprocess
-import sys
 import tempfile
 from xml.etree import ElementTree
 
-from common import check
+from common import KRC, check
 from processes import start
 
 # They mostly test the command.
 SCRIPTED = "all_groups", "saver", "sql_life", "sql_life_model", "starts", "times"
+# They mostly test the extension module, which is the only part that depends on Python's headers.
+OF_EXTENSION = "plain_classes", "quick_calls"
+
+
+def install(folder, package, **environment):
+    subprocess.run([os.environ["NEWEST_PYTHON"], "-m", "venv", folder], check=True)
+    subprocess.run([f"{folder}/bin/pip", "install", "-q", "--disable-pip-version-check", package,
+                    "-c", "tests/constraints.txt", "pytest"],
+                   env=os.environ | environment, check=True)
+
+
+def check_own_build():
+    """Lets pip build the package, with the module that was compiled for the newest Python."""
+    with tempfile.TemporaryDirectory() as folder:
+        package = shutil.copytree(f"{os.path.dirname(KRC)}/python/krc", f"{folder}/built/krc")
+        shutil.copy(os.environ["NEWEST_EXTENSION"], package)
+        install(folder, ".", KRC_PACKAGE=package)
+        run_pytest(folder, "tests/kafka", f"{folder}/bin/pytest",
+                   *(f"tests/unit/python/test_{name}.py" for name in OF_EXTENSION))
 
 
 def check_python():
@@ -22,11 +42,10 @@ def check_python():
         needed = min(map(int, re.findall(r"manylinux_2_(\d+)", wheel)))
         check("the wheel installs on glibc 2.34", wheel if needed > 34 else None)
     with tempfile.TemporaryDirectory() as folder:
-        subprocess.run([sys.executable, "-m", "venv", folder], check=True)
-        subprocess.run([f"{folder}/bin/pip", "install", "-q", "--disable-pip-version-check", wheel,
-                        "-c", "tests/constraints.txt", "pytest"], check=True)
+        install(folder, wheel)
         ignored = (f"--ignore=tests/unit/python/test_{name}.py" for name in SCRIPTED)
         run_pytest(folder, "tests/kafka", f"{folder}/bin/pytest", "tests/unit/python", *ignored)
+    check_own_build()
 
 
 def check_sql():
