@@ -422,18 +422,7 @@ check-static: static $(ARCHIVE) ## the static command in an empty root, also wit
 check-cmake: ## build the last commit in another project, with CMake's FetchContent
 	@scripts/tally check-cmake "sh tests/tooling/install/cmake.sh"
 
-SLOW := check-newest model-full mutants coverage check-prometheus check-minimal check-reproducible check-arch \
-        check-fresh check-static check-cmake check-engines check-editions check-debezium check-pydantic \
-        check-s3 check-old-sqlite check-brokers check-sanitized check-versions check-mirror check-translate check-pip \
-        check-conformance-all check-site check-upgrade-lakehouse soak
-
-.PHONY: check-slow
-check-slow: ## the rest; run it before a release, as root
-	+@scripts/tally check-slow $(SLOW:%="$(MAKE) --no-print-directory %")
-
-.PHONY: slow-parts
-slow-parts: # for .github/workflows/slow.yml, which ends a job after six hours
-	@printf '%s\n' $(filter-out check-arch,$(SLOW)) $(MACHINES:%='check-arch MACHINES=%')
+include tests/slow.mk
 
 .PHONY: check-minimal
 check-minimal: ## the unit tests of a build without ISA-L, libcurl and Kerberos, and with OpenSSL and PCRE2 linked
@@ -489,10 +478,10 @@ faults-full: $(FAULT_DEPS) ## every fault at every call, with a table; ONLY='-c 
 
 .PHONY: soak
 soak: judges $(ARCHIVE)
-soak: $(FAULT_DEPS) ## the same, 200 kills in 200 MB, and the ledger: MINUTES=30, SEED
+soak: $(FAULT_DEPS) ## the same, 200 kills in 200 MB, and the ledger: MINUTES=30, SEED, SAMPLE
 	@$(FAULT_RUN) scripts/tally soak \
 	    "MINUTES=$(or $(MINUTES),30) $(BROKER_RUN) ledger" \
-	    "$(IN_MEMORY) python3 -B tests/fault/faults.py" \
+	    "$(IN_MEMORY) python3 -B tests/fault/faults.py $(if $(SAMPLE),--sample $(SAMPLE) --seed=$(SEED))" \
 	    "$(IN_MEMORY) sh tests/fault/limits.sh" \
 	    "KILLS=200 RECORDS=2000000 sh tests/fault/kill.sh"
 

@@ -1,4 +1,4 @@
-# The parts of `make check-slow`, side by side.
+# The parts of `make check-exhaustive`, side by side.
 name: slow
 on:
   schedule:
@@ -13,7 +13,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - id: list
-        run: echo "list=$(make -s slow-parts | jq -cnR '[inputs]')" >> "$GITHUB_OUTPUT"
+        run: echo "list=$(make -s exhaustive-parts | jq -cnR '[inputs]')" >> "$GITHUB_OUTPUT"
 
   check:
     needs: parts
@@ -30,6 +30,8 @@ jobs:
         with:
           fetch-depth: 0 # the last release's manual comes from the history
       - run: git config --global --add safe.directory '*'
+      - uses: actions/setup-python@v6
+        with: {python-version: "3.15"}
       - uses: actions/setup-python@v6 # it reads .python-version
       - uses: actions/setup-java@v5
         with: {distribution: temurin, java-version: 25}

@@ -54,11 +54,12 @@ def points_of(command, fault, plan, options):
     if options.sample is None:
         return points
     # By rank, so that one call more or less leaves the other points in place.
-    points.sort(key=lambda point: hashlib.sha1(f"{command}{fault}{point}".encode()).digest())
+    prefix = f"{options.seed}{command}{fault}"
+    points.sort(key=lambda point: hashlib.sha1(f"{prefix}{point}".encode()).digest())
     always = [row[2] for row in ALWAYS if row[:2] == [command, fault]]
     sample = options.sample
     if command in COSTLY and options.commands == list(COMMANDS):
-        sample = min(sample, fault in MAIN_FAULTS)
+        sample //= 2 if fault in MAIN_FAULTS else 4
     return [point for rank, point in enumerate(points) if rank < sample
             or any(fnmatch.fnmatch("%s:%d" % point, calls) for calls in always)]
 
@@ -114,6 +115,7 @@ def parse_options():
     parser.add_argument("-f", dest="faults", nargs="+", choices=FAULTS, default=list(FAULTS))
     parser.add_argument("--at", default="*", help="only these calls: write:7, 'stat:*'")
     parser.add_argument("--sample", type=int, help="only so many calls for each command and fault")
+    parser.add_argument("--seed", default="", help="chooses another sample")
     parser.add_argument("-j", dest="jobs", type=int, default=2 * os.cpu_count())
     return parser.parse_args()
 

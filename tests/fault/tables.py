@@ -128,7 +128,8 @@ COMMANDS = {
     "points": Command("points disk/to", before=BACKUP, changes=False),
 }
 
-# Each run of these takes long, so the sample of all commands has only one of each main fault.
+# Each run of these commands takes long.  In a sample of all commands, they get half as many calls
+# for the main faults, and a quarter as many for the others.
 MAIN_FAULTS = {"malloc", "eio", "kill"}
 COSTLY = {"backup", "backup-keep", "prune-keep", "repair", "repair-store", "status"}
 
