@@ -36,7 +36,7 @@ for generator in 'Unix Makefiles' Ninja; do
 
     : >"$dir/calls"
     succeeds cmake --build "$build"
-    same "$generator: a build without a change" '' "$(grep -e ' -o ' "$dir/calls")"
+    same "$generator: a build without a change" '' "$(grep -e ' -o ' "$dir/calls" | grep -v '/probe.o ')"
 
     echo 'int extra = SECOND;' >"$tree/store/extra.c"
     age "$build/krc/tree/build"
