@@ -8,6 +8,7 @@
 #include "admin/groups/group_cluster.h"
 #include "admin/groups/store_offsets.h"
 #include "admin/topics.h"
+#include "util/cleanup.h"
 #include "util/commit_metadata.h"
 #include "consumer/private.h"
 #include "kafka/cluster/cluster.h"
@@ -154,16 +155,12 @@ static int put_entries(struct change *c, const struct rows *rows, struct krc_com
 
 static int commit_group(struct change *c, const struct rows *rows)
 {
-    struct krc_commit_entry *entries = calloc(rows->count, sizeof *entries);
+    KRC_AUTO_PTR(free) struct krc_commit_entry *entries = calloc(rows->count, sizeof *entries);
     if (entries == NULL)
         return krc_fail_nomem(c->error, rows->count * sizeof *entries);
-    struct krc_arena texts = {0};
-    int rc = put_entries(c, rows, entries, &texts);
-    if (rc >= 0)
-        rc = commit_entries(c, rows, entries);
-    krc_arena_free(&texts);
-    free(entries);
-    return rc;
+    KRC_AUTO(krc_arena_free) struct krc_arena texts = {0};
+    KRC_TRY(put_entries(c, rows, entries, &texts));
+    return commit_entries(c, rows, entries);
 }
 
 /* ---- All groups ------------------------------------------------------------------------------ */

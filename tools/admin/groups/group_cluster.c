@@ -11,6 +11,7 @@
 #include "admin/groups/group_describe.h"
 #include "admin/groups/group_records.h"
 #include "admin/topics.h"
+#include "util/cleanup.h"
 #include "util/commit_metadata.h"
 #include "base/names.h"
 #include "base/printable.h"
@@ -233,10 +234,11 @@ static struct krc_coordinator *coordinator_of(struct query *g)
 /* Sends a request for each group without an error. */
 static int send_all(struct reading *r, put_fn *put)
 {
-    struct krc_request *calls = calloc(r->count + 1, sizeof *calls);
+    KRC_AUTO_PTR(free) struct krc_request *calls = calloc(r->count + 1, sizeof *calls);
     size_t made = 0;
-    int rc = calls == NULL ? krc_fail_nomem(r->error, r->count * sizeof *calls) : KRC_OK;
-    for (size_t i = 0; rc >= 0 && i < r->count; i++) {
+    if (calls == NULL)
+        return krc_fail_nomem(r->error, r->count * sizeof *calls);
+    for (size_t i = 0; i < r->count; i++) {
         struct query *g = &r->list[i];
         struct krc_request *call = &calls[made];
         if (g->group.error.code < 0 || !put(g, call))
@@ -244,15 +246,14 @@ static int send_all(struct reading *r, put_fn *put)
         call->coordinator = coordinator_of(g);
         call->node_id = -1;
         call->arg = g;
-        rc = call->coordinator == NULL ? krc_fail_nomem(r->error, strlen(g->name)) : KRC_OK;
+        if (call->coordinator == NULL)
+            return krc_fail_nomem(r->error, strlen(g->name));
         made++;
     }
-    if (rc >= 0)
-        rc = krc_make_calls(r->client, calls, made, r->error);
-    for (size_t i = 0; rc >= 0 && i < made; i++)
-        rc = take_result(calls[i].arg, &calls[i]);
-    free(calls);
-    return rc;
+    KRC_TRY(krc_make_calls(r->client, calls, made, r->error));
+    for (size_t i = 0; i < made; i++)
+        KRC_TRY(take_result(calls[i].arg, &calls[i]));
+    return KRC_OK;
 }
 
 /* First as the type that a group was listed with, which may have changed since; then as each. */

@@ -10,6 +10,7 @@
 #include "consumer/private.h"
 #include "kafka/protocol/rights.h"
 #include "protocol/apis.h"
+#include "util/cleanup.h"
 
 /* Sends a request to the coordinator, once: a delayed duplicate could delete what is committed
  * later. */
@@ -165,17 +166,13 @@ int krc_group_cluster_delete_offsets(krc *handle, const krc_committed_list *list
     struct refusal refusal = {.count = 0};
     struct krc_request call = {
         .api = &krc_offset_delete_api, .body = &request, .take = take_offsets, .arg = &refusal};
-    struct krc_arena arena = {0};
+    KRC_AUTO(krc_arena_free) struct krc_arena arena = {0};
     KRC_TRY(krc_need_coordinators(handle, error));
     if (first == NULL)
         return KRC_OK;
     KRC_TRY(check_unsubscribed(handle, list, error));
     request.group = krc_bytes_of(first->group);
-    int rc = put_topics(list, &request, &arena, error);
-    if (rc >= 0)
-        rc = call_coordinator(handle, first->group, &call, error);
-    if (rc >= 0)
-        rc = explain_refusal(&refusal, first->group, list->count, error);
-    krc_arena_free(&arena);
-    return rc;
+    KRC_TRY(put_topics(list, &request, &arena, error));
+    KRC_TRY(call_coordinator(handle, first->group, &call, error));
+    return explain_refusal(&refusal, first->group, list->count, error);
 }

@@ -9,6 +9,7 @@
 #include "admin/groups/groups.h"
 #include "admin/options.h"
 #include "base/clock.h"
+#include "util/cleanup.h"
 
 static int all_logs(krc_admin *admin, const krc_committed_list *needed, krc **logs,
                     krc_error *error)
@@ -149,7 +150,7 @@ static int add_undescribed(const krc_admin *admin, const krc_committed_list *off
 
 static int describe(krc_admin *admin, const char *group, krc_group_list **groups, krc_error *error)
 {
-    krc_committed_list *offsets;
+    KRC_AUTO_PTR(krc_committed_list_free) krc_committed_list *offsets = NULL;
     krc *logs;
     if (admin->store == NULL && krc_admin_has_cluster(admin)) {
         if ((*groups = krc_group_list_new()) == NULL)
@@ -157,11 +158,8 @@ static int describe(krc_admin *admin, const char *group, krc_group_list **groups
         KRC_TRY(all_logs(admin, NULL, &logs, error));
         return krc_group_cluster_read(logs, group, NULL, *groups, error);
     }
-    int rc = read_existing(admin, group, &offsets, groups, error);
-    if (rc >= 0)
-        rc = add_undescribed(admin, offsets, *groups, error);
-    krc_committed_list_free(offsets);
-    return rc;
+    KRC_TRY(read_existing(admin, group, &offsets, groups, error));
+    return add_undescribed(admin, offsets, *groups, error);
 }
 
 int krc_admin_describe_groups(krc_admin *admin, const char *group, const krc_options *options,

@@ -13,6 +13,7 @@
 #include "base/system.h"
 #include "base/topic_partition.h"
 #include "consumer/private.h"
+#include "util/cleanup.h"
 
 struct krc_replaced_lists {
     krc_committed_list *old_offsets;
@@ -233,18 +234,16 @@ int krc_plan_read_current(krc_admin *admin, const krc_plan *plan, krc_committed_
     int rc = krc_admin_read(admin, only_planned_group(plan), offsets, groups, error);
     if (rc != KRC_E_INCOMPLETE || !krc_admin_has_cluster(admin))
         return rc;
-    krc_committed_list *unlisted = krc_committed_list_new();
-    rc = unlisted == NULL ? krc_fail_nomem(error, sizeof *unlisted) : KRC_OK;
-    for (const struct krc_planned *p = plan->list; rc >= 0 && p < plan->list + plan->count; p++) {
+    KRC_AUTO_PTR(krc_committed_list_free) krc_committed_list *unlisted = krc_committed_list_new();
+    if (unlisted == NULL)
+        return krc_fail_nomem(error, sizeof *unlisted);
+    for (const struct krc_planned *p = plan->list; p < plan->list + plan->count; p++) {
         struct krc_committed row = krc_committed_of(p->change.group, p->change.topic, 0, -1);
         if (krc_group_find(*groups, row.group) == NULL)
-            rc = krc_committed_add(unlisted, &row, error);
+            KRC_TRY(krc_committed_add(unlisted, &row, error));
     }
-    if (rc >= 0)
-        rc = krc_groups_read_listed(krc_admin_source(admin)->client, unlisted, *offsets, *groups,
-                                    error);
-    krc_committed_list_free(unlisted);
-    return rc;
+    return krc_groups_read_listed(krc_admin_source(admin)->client, unlisted, *offsets, *groups,
+                                  error);
 }
 
 int krc_plan_read_groups(krc_admin *admin, krc_plan *plan, krc_error *error)
@@ -319,19 +318,17 @@ static int commit_rows(krc_admin *admin, krc_plan *plan, const krc_committed_lis
 static int commit_planned(krc_admin *admin, krc_plan *plan, struct krc_committed_place how,
                           krc_error *error)
 {
-    krc_committed_list *rows = krc_committed_list_new();
+    KRC_AUTO_PTR(krc_committed_list_free) krc_committed_list *rows = krc_committed_list_new();
     if (rows == NULL)
         return krc_fail_nomem(error, sizeof *rows);
-    int rc = KRC_OK;
-    for (struct krc_planned *p = plan->list; rc >= 0 && p < plan->list + plan->count; p++)
+    for (struct krc_planned *p = plan->list; p < plan->list + plan->count; p++)
         if (is_planned_commit(p))
-            rc = krc_committed_put_full(
+            KRC_TRY(krc_committed_put_full(
                 rows, p->change.group, p->change.topic, p->change.partition, p->change.new_offset,
-                p->leader_epoch < 0 ? -1 : p->leader_epoch, p->metadata, &p->offset_id, error);
-    if (rc >= 0 && rows->count > 0)
-        rc = commit_rows(admin, plan, rows, how, error);
-    krc_committed_list_free(rows);
-    return rc;
+                p->leader_epoch < 0 ? -1 : p->leader_epoch, p->metadata, &p->offset_id, error));
+    if (rows->count > 0)
+        KRC_TRY(commit_rows(admin, plan, rows, how, error));
+    return KRC_OK;
 }
 
 static bool is_deletion(const struct krc_planned *p)
@@ -342,19 +339,18 @@ static bool is_deletion(const struct krc_planned *p)
 static int delete_of_group(krc_admin *admin, struct krc_planned *first, struct krc_planned *end,
                            krc_error *error)
 {
-    krc_committed_list *rows = krc_committed_list_new();
-    int rc = rows == NULL ? krc_fail_nomem(error, sizeof *rows) : KRC_OK;
-    for (struct krc_planned *p = first; rc >= 0 && p < end; p++)
+    KRC_AUTO_PTR(krc_committed_list_free) krc_committed_list *rows = krc_committed_list_new();
+    if (rows == NULL)
+        return krc_fail_nomem(error, sizeof *rows);
+    for (struct krc_planned *p = first; p < end; p++)
         if (is_deletion(p))
-            rc = krc_committed_put(rows, p->change.group, p->change.topic, p->change.partition,
-                                   p->change.old_offset, error);
-    if (rc >= 0)
-        rc = krc_admin_delete_offsets(admin, rows, NULL, error);
-    for (struct krc_planned *p = first; rc >= 0 && p < end; p++)
+            KRC_TRY(krc_committed_put(rows, p->change.group, p->change.topic, p->change.partition,
+                                      p->change.old_offset, error));
+    KRC_TRY(krc_admin_delete_offsets(admin, rows, NULL, error));
+    for (struct krc_planned *p = first; p < end; p++)
         if (is_deletion(p))
             p->change.status = KRC_CHANGE_APPLIED;
-    krc_committed_list_free(rows);
-    return rc;
+    return KRC_OK;
 }
 
 static int delete_planned(krc_admin *admin, krc_plan *plan, krc_error *error)

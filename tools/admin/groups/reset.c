@@ -13,6 +13,7 @@
 #include "admin/settings/deleted_start.h"
 #include "base/clock.h"
 #include "consumer/private.h"
+#include "util/cleanup.h"
 
 /* ---- Applying a reset ------------------------------------------------------------------------ */
 
@@ -275,17 +276,18 @@ static int find_deleted_starts(const struct resetting *r, krc *logs, krc_plan *p
 /* The plan has its partitions and their old offsets. */
 static int plan_offsets(const struct resetting *r, krc *logs, krc_plan *plan)
 {
-    struct krc_offset_query *answers = NULL;
+    KRC_AUTO_PTR(free) struct krc_offset_query *answers = NULL;
     keep_topic_ids(plan, logs);
-    int rc = logs == NULL ? KRC_OK : ask_logs(r, logs, plan, &answers);
-    for (size_t i = 0; rc >= 0 && i < plan->count; i++)
-        rc = plan_partition(r, plan, &plan->list[i],
-                            answers == NULL ? NULL : &answers[i * queries_each(r)]);
-    for (size_t i = 0; rc >= 0 && answers != NULL && i < plan->count; i++)
-        rc = check_other_histories(r, logs, &plan->list[i].change, &answers[i * queries_each(r)]);
-    free(answers);
+    if (logs != NULL)
+        KRC_TRY(ask_logs(r, logs, plan, &answers));
+    for (size_t i = 0; i < plan->count; i++)
+        KRC_TRY(plan_partition(r, plan, &plan->list[i],
+                               answers == NULL ? NULL : &answers[i * queries_each(r)]));
+    for (size_t i = 0; answers != NULL && i < plan->count; i++)
+        KRC_TRY(
+            check_other_histories(r, logs, &plan->list[i].change, &answers[i * queries_each(r)]));
     bool has_cluster_time = r->target == KRC_TO_TIME && logs != NULL && logs->client != NULL;
-    return rc >= 0 && has_cluster_time ? find_deleted_starts(r, logs, plan) : rc;
+    return has_cluster_time ? find_deleted_starts(r, logs, plan) : KRC_OK;
 }
 
 static int check_reset(const struct resetting *r, const char *group)
@@ -323,16 +325,14 @@ static int choose_siblings(const krc *logs, const char *group, const krc_committ
                            krc_committed_list *chosen, krc_error *error)
 {
     const struct krc_committed *row;
-    krc_committed_list *topics = krc_committed_list_new();
-    int rc = topics == NULL ? krc_fail_nomem(error, sizeof *topics) : KRC_OK;
-    for (size_t i = 0; rc >= 0 && (row = krc_committed_at(old, i)) != NULL; i++) {
+    KRC_AUTO_PTR(krc_committed_list_free) krc_committed_list *topics = krc_committed_list_new();
+    if (topics == NULL)
+        return krc_fail_nomem(error, sizeof *topics);
+    for (size_t i = 0; (row = krc_committed_at(old, i)) != NULL; i++) {
         const struct krc_committed topic = krc_committed_of("", row->topic, KRC_ALL_PARTITIONS, -1);
-        rc = krc_committed_add(topics, &topic, error);
+        KRC_TRY(krc_committed_add(topics, &topic, error));
     }
-    if (rc >= 0)
-        rc = krc_expand_selection(logs, topics, group, chosen, error);
-    krc_committed_list_free(topics);
-    return rc;
+    return krc_expand_selection(logs, topics, group, chosen, error);
 }
 
 /* A plan that commits the rows as they are. */
@@ -351,21 +351,19 @@ static int choose(const struct resetting *r, const char *group, const krc *logs,
                   const krc_committed_list *old, const krc_committed_list *selection,
                   krc_plan **plan)
 {
-    krc_committed_list *chosen = krc_committed_list_new();
-    int rc = chosen == NULL ? krc_fail_nomem(r->error, sizeof *chosen)
-                            : choose_committed(old, selection, chosen, r->error);
-    if (rc >= 0 && selection != NULL)
-        rc = krc_expand_selection(logs, selection, group, chosen, r->error);
-    else if (rc >= 0 && r->target <= KRC_TO_OFFSET)
-        rc = choose_siblings(logs, group, old, chosen, r->error);
-    if (rc >= 0 && krc_committed_count(chosen) == 0)
-        rc = krc_fail(r->error, KRC_E_NOT_FOUND,
-                      "nothing to reset: group \"%s\" has no committed offset; select its topics",
-                      group);
-    if (rc >= 0)
-        rc = begin_plan(r, &reset_kind, chosen, plan);
-    krc_committed_list_free(chosen);
-    return rc;
+    KRC_AUTO_PTR(krc_committed_list_free) krc_committed_list *chosen = krc_committed_list_new();
+    if (chosen == NULL)
+        return krc_fail_nomem(r->error, sizeof *chosen);
+    KRC_TRY(choose_committed(old, selection, chosen, r->error));
+    if (selection != NULL)
+        KRC_TRY(krc_expand_selection(logs, selection, group, chosen, r->error));
+    else if (r->target <= KRC_TO_OFFSET)
+        KRC_TRY(choose_siblings(logs, group, old, chosen, r->error));
+    if (krc_committed_count(chosen) == 0)
+        return krc_fail(r->error, KRC_E_NOT_FOUND,
+                        "nothing to reset: group \"%s\" has no committed offset; select its topics",
+                        group);
+    return begin_plan(r, &reset_kind, chosen, plan);
 }
 
 static int plan_reset(const struct resetting *r, const char *group,

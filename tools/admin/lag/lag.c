@@ -6,6 +6,7 @@
 #include "admin/lag/lag.h"
 #include "base/topic_partition.h"
 #include "consumer/private.h"
+#include "util/cleanup.h"
 
 struct measuring {
     krc *handle;
@@ -93,14 +94,12 @@ static int request_some(struct measuring *m, size_t *at, struct krc_offset_query
 static int request_offsets(struct measuring *m)
 {
     size_t most = (m->handle->client != NULL ? m->count : 1) * kinds_of(m);
-    struct krc_offset_query *queries = calloc(most + 1, sizeof *queries);
+    KRC_AUTO_PTR(free) struct krc_offset_query *queries = calloc(most + 1, sizeof *queries);
     if (queries == NULL)
         return krc_fail_nomem(m->error, most * sizeof *queries);
-    int rc = KRC_OK;
-    for (size_t at = 0; rc >= 0 && at < m->count;)
-        rc = request_some(m, &at, queries, most);
-    free(queries);
-    return rc;
+    for (size_t at = 0; at < m->count;)
+        KRC_TRY(request_some(m, &at, queries, most));
+    return KRC_OK;
 }
 
 /* Marks a recreated topic: committed offsets are not valid for it. */

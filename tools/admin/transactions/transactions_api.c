@@ -14,6 +14,7 @@
 #include "base/vec.h"
 #include "scan/derive.h"
 #include "consumer/private.h"
+#include "util/cleanup.h"
 
 /* ---- Listing --------------------------------------------------------------------------------- */
 
@@ -114,19 +115,13 @@ static int check_cluster(const struct listing *l, const krc *cluster)
 static int ask_coordinators(const struct listing *l, const char *servers)
 {
     const struct krc_override overrides[] = {{"log.dirs", ""}, {"bootstrap.servers", servers}, {0}};
-    krc *cluster = NULL;
-    krc_config *config;
+    KRC_AUTO_PTR(krc_config_free) krc_config *config = NULL;
+    KRC_AUTO_PTR(krc_close) krc *cluster = NULL;
     KRC_TRY(krc_config_derive(&config, l->admin->config, overrides, l->error));
-    int rc = krc_open_for_tool(&cluster, config, l->error);
-    if (rc >= 0)
-        rc = krc_load_topics(cluster, NULL, 0, l->error);
-    if (rc >= 0)
-        rc = check_cluster(l, cluster);
-    if (rc >= 0)
-        rc = krc_transactional_ids_request(cluster, l->list->ids, l->error);
-    krc_close(cluster);
-    krc_config_free(config);
-    return rc;
+    KRC_TRY(krc_open_for_tool(&cluster, config, l->error));
+    KRC_TRY(krc_load_topics(cluster, NULL, 0, l->error));
+    KRC_TRY(check_cluster(l, cluster));
+    return krc_transactional_ids_request(cluster, l->list->ids, l->error);
 }
 
 /* Transactions are still listed without their ids. */

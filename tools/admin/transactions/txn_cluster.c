@@ -14,6 +14,7 @@
 #include "base/vec.h"
 #include "consumer/private.h"
 #include "protocol/apis.h"
+#include "util/cleanup.h"
 
 struct listing {
     krc *handle;
@@ -190,23 +191,20 @@ static bool has_hanging(const struct krc_open_transactions *p)
  * knows. */
 static int describe_producers(struct listing *a)
 {
-    struct query *queries = calloc(a->count + 1, sizeof *queries);
-    struct krc_request *calls = calloc(a->count + 1, sizeof *calls);
+    KRC_AUTO_PTR(free) struct query *queries = calloc(a->count + 1, sizeof *queries);
+    KRC_AUTO_PTR(free) struct krc_request *calls = calloc(a->count + 1, sizeof *calls);
     size_t used = 0;
-    int rc = queries == NULL || calls == NULL ? krc_fail_nomem(a->error, a->count * sizeof *calls)
-                                              : KRC_OK;
-    for (size_t i = 0; rc >= 0 && i < a->count; i++) {
+    if (queries == NULL || calls == NULL)
+        return krc_fail_nomem(a->error, a->count * sizeof *calls);
+    for (size_t i = 0; i < a->count; i++) {
         struct krc_open_transactions *p = &a->partitions[i];
         if (p->error.code >= 0 && (p->list == NULL || has_hanging(p)))
             used += put(a, p, &queries[used], &calls[used]);
     }
-    if (rc >= 0)
-        rc = krc_make_calls(a->handle->client, calls, used, a->error);
-    for (size_t i = 0; rc >= 0 && i < used; i++)
-        rc = take_failure(a, &calls[i]);
-    free(calls);
-    free(queries);
-    return rc;
+    KRC_TRY(krc_make_calls(a->handle->client, calls, used, a->error));
+    for (size_t i = 0; i < used; i++)
+        KRC_TRY(take_failure(a, &calls[i]));
+    return KRC_OK;
 }
 
 /* ---- Transactional ids ----------------------------------------------------------------------- */
@@ -363,19 +361,16 @@ static int describe_ids(struct listing *a)
     size_t count = 0;
     while (krc_transactional_ids_at(a->ids, count) != NULL)
         count++;
-    struct id_query *queries = calloc(count + 1, sizeof *queries);
-    struct krc_request *calls = calloc(count + 1, sizeof *calls);
-    int rc =
-        queries == NULL || calls == NULL ? krc_fail_nomem(a->error, count * sizeof *calls) : KRC_OK;
-    for (size_t i = 0; rc >= 0 && i < count; i++)
-        rc = put_id(a, krc_transactional_ids_at(a->ids, i), &queries[i], &calls[i]);
-    if (rc >= 0)
-        rc = krc_make_calls(a->handle->client, calls, count, a->error);
-    for (size_t i = 0; rc >= 0 && i < count; i++)
-        rc = explain_id(a, &calls[i]);
-    free(calls);
-    free(queries);
-    return rc;
+    KRC_AUTO_PTR(free) struct id_query *queries = calloc(count + 1, sizeof *queries);
+    KRC_AUTO_PTR(free) struct krc_request *calls = calloc(count + 1, sizeof *calls);
+    if (queries == NULL || calls == NULL)
+        return krc_fail_nomem(a->error, count * sizeof *calls);
+    for (size_t i = 0; i < count; i++)
+        KRC_TRY(put_id(a, krc_transactional_ids_at(a->ids, i), &queries[i], &calls[i]));
+    KRC_TRY(krc_make_calls(a->handle->client, calls, count, a->error));
+    for (size_t i = 0; i < count; i++)
+        KRC_TRY(explain_id(a, &calls[i]));
+    return KRC_OK;
 }
 
 /* Gives this state to the transactions that seem to hang only because no coordinator has listed their
@@ -501,6 +496,7 @@ static void summarise(struct krc_open_transactions *p, const struct krc_offset_q
 
 static int request_offsets(struct listing *a)
 {
+    KRC_AUTO_PTR(free)
     struct krc_offset_query *queries = calloc(a->count * KINDS + 1, sizeof *queries);
     size_t used = 0;
     if (queries == NULL)
@@ -510,15 +506,14 @@ static int request_offsets(struct listing *a)
             queries[used++] = (struct krc_offset_query){.topic = a->partitions[i].topic,
                                                         .partition = a->partitions[i].partition,
                                                         .kind = kinds[k]};
-    int rc = krc_list_offsets(a->handle, queries, used, a->error);
+    KRC_TRY(krc_list_offsets(a->handle, queries, used, a->error));
     const struct krc_offset_query *answers = queries;
-    for (size_t i = 0; rc >= 0 && i < a->count; i++)
+    for (size_t i = 0; i < a->count; i++)
         if (a->partitions[i].error.code >= 0) {
             summarise(&a->partitions[i], answers);
             answers += KINDS;
         }
-    free(queries);
-    return rc;
+    return KRC_OK;
 }
 
 int krc_list_open_transactions(krc *handle, struct krc_open_transactions *partitions, size_t count,

@@ -6,6 +6,7 @@
 #include "admin/groups/text/committed_csv.h"
 #include "admin/groups/text/committed_json.h"
 #include "base/text.h"
+#include "util/cleanup.h"
 
 static size_t skip_blanks(struct krc_bytes text, size_t i)
 {
@@ -127,14 +128,11 @@ static int refuse_log_end(void *arg, const struct krc_mention *mention, krc_erro
 
 static int parse_text(struct krc_offsets_file in, const char *text, size_t len, krc_error *error)
 {
-    struct krc_buffer file = {0};
+    KRC_AUTO(krc_buffer_free) struct krc_buffer file = {0};
     in.mentioned = refuse_log_end;
     in.error = error;
-    int rc = krc_buffer_append(&file, text, len, error);
-    if (rc >= 0)
-        rc = krc_offsets_file_read(&in, &file);
-    krc_buffer_free(&file);
-    return rc;
+    KRC_TRY(krc_buffer_append(&file, text, len, error));
+    return krc_offsets_file_read(&in, &file);
 }
 
 int krc_committed_parse(krc_committed_list *list, const char *text, size_t len, const char *group,
