@@ -7,6 +7,7 @@
 #include "consumer/source/history.h"
 #include "output/output.h"
 #include "store_tables/files.h"
+#include "util/cleanup.h"
 
 struct checkpoint {
     struct krc_buffer lines;
@@ -55,14 +56,12 @@ static int add_partition(void *arg, const char *group, const char *topic, int32_
 static int write_file(struct krc_storage *storage, const char *name, const struct checkpoint *c,
                       krc_error *error)
 {
-    struct krc_strbuf text = {0};
+    KRC_AUTO(krc_strbuf_free) struct krc_strbuf text = {0};
     krc_build(&text, "0\n%d\n", c->count);
     krc_build_bytes(&text, c->lines.data, c->lines.len);
-    int rc = krc_strbuf_check(&text, error);
-    if (rc >= 0)
-        rc = storage->ops->put(storage, name, krc_built_bytes(&text), KRC_REPLACE, error);
-    krc_strbuf_free(&text);
-    return rc < 0 ? rc : KRC_OK;
+    KRC_TRY(krc_strbuf_check(&text, error));
+    KRC_TRY(storage->ops->put(storage, name, krc_built_bytes(&text), KRC_REPLACE, error));
+    return KRC_OK;
 }
 
 static int replace(struct checkpoints *c, bool has_failed, krc_error *error)

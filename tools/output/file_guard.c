@@ -17,6 +17,7 @@
 #include "store_tables/files.h"
 #include "store_tables/losses.h"
 #include "store_tables/sinks.h"
+#include "util/cleanup.h"
 
 struct krc_file_guard {
     const struct krc_target *target;
@@ -28,13 +29,10 @@ struct krc_file_guard {
 
 static int write_lock_note(const struct krc_file_guard *c, bool flushes, krc_error *error)
 {
-    struct krc_strbuf text = {0};
+    KRC_AUTO(krc_strbuf_free) struct krc_strbuf text = {0};
     krc_lock_note_print(&c->lock_note, &text);
-    int rc = krc_strbuf_check(&text, error);
-    if (rc >= 0)
-        rc = krc_lock_write(c->target->lock, krc_built(&text), flushes, error);
-    krc_strbuf_free(&text);
-    return rc;
+    KRC_TRY(krc_strbuf_check(&text, error));
+    return krc_lock_write(c->target->lock, krc_built(&text), flushes, error);
 }
 
 void krc_file_guard_note_commit(struct krc_file_guard *c, const struct krc_topic_partition *place,

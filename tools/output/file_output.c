@@ -9,6 +9,7 @@
 #include "archive/unlisted.h"
 #include "store_tables/losses.h"
 #include "store_tables/sinks.h"
+#include "util/cleanup.h"
 
 static struct krc_naming naming_of(const struct krc_output *out)
 {
@@ -54,12 +55,9 @@ static int make_archive(const struct krc_output *out, krc_error *error)
     KRC_TRY(krc_store_make_archive(out->db, error));
     if (has_list)
         return KRC_OK;
-    struct krc_storage *storage = NULL;
-    int rc = krc_storage_open_directory(&storage, out->path, error);
-    if (rc >= 0)
-        rc = krc_each_unlisted_file(out->db, storage, put_file, out->db, error);
-    krc_storage_close(storage);
-    KRC_TRY(rc);
+    KRC_AUTO_PTR(krc_storage_close) struct krc_storage *storage = NULL;
+    KRC_TRY(krc_storage_open_directory(&storage, out->path, error));
+    KRC_TRY(krc_each_unlisted_file(out->db, storage, put_file, out->db, error));
     return krc_store_save_earlier_files(out->db, error);
 }
 

@@ -11,6 +11,7 @@
 #include "output/read_ahead.h"
 #include "output/time_field.h"
 #include "scan/scan.h"
+#include "util/cleanup.h"
 #include "util/topic_set.h"
 
 enum { NEWEST_OFFSETS = 100 };
@@ -89,7 +90,7 @@ static int load_topics(struct path_check *c, krc_error *error)
 {
     const krc_replay_options *o = &c->out->options;
     size_t names = o->partition_count > 0 ? o->partition_count : o->topic_count, count = 0;
-    const char **topics = calloc(names + 1, sizeof *topics);
+    KRC_AUTO_PTR(free) const char **topics = calloc(names + 1, sizeof *topics);
     if (topics == NULL)
         return krc_fail_nomem(error, names * sizeof *topics);
     bool has_pattern = false;
@@ -99,9 +100,9 @@ static int load_topics(struct path_check *c, krc_error *error)
         if (topic[0] != '^' && (count == 0 || strcmp(topic, topics[count - 1]) != 0))
             topics[count++] = topic;
     }
-    int rc = count > 0 ? krc_load_topics(c->scan.handle, topics, count, error) : KRC_OK;
-    free(topics);
-    return rc >= 0 && has_pattern ? krc_load_topics(c->scan.handle, NULL, 0, error) : rc;
+    if (count > 0)
+        KRC_TRY(krc_load_topics(c->scan.handle, topics, count, error));
+    return has_pattern ? krc_load_topics(c->scan.handle, NULL, 0, error) : KRC_OK;
 }
 
 static int list_logs(struct path_check *c, krc_error *error)

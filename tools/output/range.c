@@ -12,6 +12,7 @@
 #include "output/policy.h"
 #include "output/read_ahead.h"
 #include "store_tables/snapshot.h"
+#include "util/cleanup.h"
 
 /* A partition whose range may contradict the output. */
 struct suspect {
@@ -142,15 +143,12 @@ static int find_suspects_in_journals(const struct krc_output *out,
                                      krc_error *error)
 {
     const krc_replay_options *o = &out->options;
-    struct krc_store *db = NULL;
+    KRC_AUTO_PTR(krc_store_close) struct krc_store *db = NULL;
     if (o->follow && o->max_records <= 0)
         out->target.storage->patience = KRC_WAITS_FOR_SERVER;
     KRC_TRY(krc_journals_claim(out->journals, o->partitions, o->partition_count, error));
-    int rc = krc_store_open_in_memory(&db, out->path, error);
-    if (rc >= 0)
-        rc = find_suspects(out, here, db, suspects, error);
-    krc_store_close(db);
-    return rc;
+    KRC_TRY(krc_store_open_in_memory(&db, out->path, error));
+    return find_suspects(out, here, db, suspects, error);
 }
 
 /* ---- The log's offsets ----------------------------------------------------------------------- */
@@ -194,16 +192,15 @@ static bool ask_log(const krc_config *config, const struct suspects *suspects,
 static int judge_all(const struct krc_output *out, const struct suspects *suspects,
                      krc_error *error)
 {
+    KRC_AUTO_PTR(free)
     struct krc_offset_query *queries =
         calloc(suspects->count, QUERIES_PER_SUSPECT * sizeof *queries);
     if (queries == NULL)
         return krc_fail_nomem(error, suspects->count * QUERIES_PER_SUSPECT * sizeof *queries);
-    int rc = KRC_OK;
     size_t count = ask_log(out->config, suspects, queries) ? suspects->count : 0;
-    for (size_t i = 0; rc >= 0 && i < count; i++)
-        rc = judge(out, &suspects->list[i], &queries[i * QUERIES_PER_SUSPECT], error);
-    free(queries);
-    return rc;
+    for (size_t i = 0; i < count; i++)
+        KRC_TRY(judge(out, &suspects->list[i], &queries[i * QUERIES_PER_SUSPECT], error));
+    return KRC_OK;
 }
 
 int krc_output_check_range(const struct krc_output *out, enum krc_start_kind start_kind,

@@ -14,6 +14,7 @@
 #include "scan/derive.h"
 #include "scan/scan.h"
 #include "output/selection.h"
+#include "util/cleanup.h"
 
 enum { LAST_OFFSETS = 100, NOTED_OFFSETS = 1000 * 1000, REGISTRY_WAIT_MS = 5000 };
 
@@ -140,20 +141,19 @@ static int list_partitions(struct sampling *s, krc_error *error)
 /* A log whose start is not known counts as empty. */
 static int measure_logs(struct sampling *s, krc_error *error)
 {
-    struct krc_offset_query *queries = calloc(2 * s->count, sizeof *queries);
+    KRC_AUTO_PTR(free) struct krc_offset_query *queries = calloc(2 * s->count, sizeof *queries);
     if (queries == NULL)
         return krc_fail_nomem(error, 2 * s->count * sizeof *queries);
     for (size_t i = 0; i < 2 * s->count; i++)
         queries[i] = (struct krc_offset_query){s->commit->topic, s->partitions[i / 2].partition,
                                                .kind = i % 2 == 0 ? KRC_LOG_START_OFFSET
                                                                   : KRC_LAST_STABLE_OFFSET};
-    int rc = krc_list_offsets(s->scan.handle, queries, 2 * s->count, error);
-    for (size_t i = 0; rc >= 0 && i < s->count; i++) {
+    KRC_TRY(krc_list_offsets(s->scan.handle, queries, 2 * s->count, error));
+    for (size_t i = 0; i < s->count; i++) {
         s->partitions[i].start = queries[2 * i].offset;
         s->partitions[i].end = queries[2 * i].offset >= 0 ? queries[2 * i + 1].offset : -1;
     }
-    free(queries);
-    return rc;
+    return KRC_OK;
 }
 
 /* ---- What is read ---------------------------------------------------------------------------- */

@@ -15,6 +15,7 @@
 #include "consumer/config/config.h"
 #include "output/conditions.h"
 #include "output/decode/sightings.h"
+#include "util/cleanup.h"
 #include "util/lanes.h"
 
 #define PROPERTY_NAME "record.filter"
@@ -209,16 +210,12 @@ int krc_selection_add(krc_config *config, const char *kind, const char *text, kr
 {
     const char *before = krc_config_text(config, PROPERTY_NAME);
     struct term term = term_of(kind, text);
-    struct krc_buffer all = {0};
+    KRC_AUTO(krc_buffer_free) struct krc_buffer all = {0};
     if (term.kind == TERM_KINDS)
         return krc_fail(error, KRC_E_INVALID, "there is no filter \"%s\"", kind);
-    int rc = krc_buffer_append(&all, before, strlen(before), error);
-    if (rc >= 0)
-        rc = print_term(&all, &term, error);
-    if (rc >= 0)
-        rc = krc_config_set(config, PROPERTY_NAME, (const char *)all.data, error);
-    krc_buffer_free(&all);
-    return rc;
+    KRC_TRY(krc_buffer_append(&all, before, strlen(before), error));
+    KRC_TRY(print_term(&all, &term, error));
+    return krc_config_set(config, PROPERTY_NAME, (const char *)all.data, error);
 }
 
 const char *krc_selection_text(const struct krc_selection *s)

@@ -1,6 +1,8 @@
 /* Finds an output's topics in its store, or in the names of its journals. */
 #include "output/stored_topics.h"
 
+#include "util/cleanup.h"
+
 struct topic_walk {
     krc_topic_fn *visit;
     void *arg;
@@ -21,14 +23,13 @@ int krc_output_each_topic(const struct krc_output *out, krc_topic_fn *visit, voi
     if (out->journals == NULL)
         return krc_store_each(out->db, NULL, visit_stored_topic,
                               &(struct topic_walk){visit, arg, error}, error);
-    struct krc_listing l = {KRC_LIST_DIRECTORIES, .prefix = KRC_COMMITS};
+    KRC_AUTO(krc_listing_free) struct krc_listing l = {KRC_LIST_DIRECTORIES, .prefix = KRC_COMMITS};
     struct krc_file_id id;
-    int rc = krc_storage_list(out->target.storage, &l, error);
-    for (size_t i = 0; rc >= 0 && i < l.count; i++) {
+    KRC_TRY(krc_storage_list(out->target.storage, &l, error));
+    for (size_t i = 0; i < l.count; i++) {
         const char *stem = l.entries[i].name + strlen(KRC_COMMITS);
         if (krc_parse_stem(stem, strlen(stem) - 1, &id))
-            rc = visit(arg, id.topic, error);
+            KRC_TRY(visit(arg, id.topic, error));
     }
-    krc_listing_free(&l);
-    return rc;
+    return KRC_OK;
 }

@@ -15,6 +15,7 @@
 #include "output/time_field.h"
 #include "output/topic_layouts.h"
 #include "store_tables/sinks.h"
+#include "util/cleanup.h"
 
 enum {
     DIRECT_SINKS = 4,       /* and one for each thread */
@@ -332,22 +333,20 @@ static bool needs_layout_of(const struct krc_sink *sink, const char *topic)
  * layout for each. */
 static int choose_layout(struct krc_sink *first, krc_error *error)
 {
+    KRC_AUTO(krc_layout_request_clear)
     struct krc_layout_request request = {.spans.topic = first->place->topic};
-    int rc = KRC_OK;
-    for (const struct krc_sink *sink = first; rc >= 0 && sink != NULL; sink = sink->next)
+    for (const struct krc_sink *sink = first; sink != NULL; sink = sink->next)
         if (needs_layout_of(sink, first->place->topic)) {
-            rc = krc_layout_request_add(&request, sink->place->partition, sink->whole->census,
-                                        error);
+            KRC_TRY(krc_layout_request_add(&request, sink->place->partition, sink->whole->census,
+                                           error));
             request.begins_history |= sink->at.history > 1 && sink->at.file_offset < 0;
         }
-    if (rc >= 0)
-        rc = krc_topic_layout_for(first->output->whole->layouts, &request, &first->whole->layout,
-                                  error);
-    for (struct krc_sink *sink = first; rc >= 0 && sink != NULL; sink = sink->next)
+    KRC_TRY(krc_topic_layout_for(first->output->whole->layouts, &request, &first->whole->layout,
+                                 error));
+    for (struct krc_sink *sink = first; sink != NULL; sink = sink->next)
         if (needs_layout_of(sink, first->place->topic))
             sink->encoder.layout = (const char *)first->whole->layout.data;
-    krc_layout_request_clear(&request);
-    return rc;
+    return KRC_OK;
 }
 
 /* The token names the file that begins last. */

@@ -19,6 +19,7 @@
 #include "output/decode/references.h"
 #include "output/decode/schema_cache.h"
 #include "output/decode/stored_schemas.h"
+#include "util/cleanup.h"
 
 enum {
     SCHEMAS_BYTES = 64 << 20,
@@ -524,13 +525,10 @@ int krc_catalog_find(struct krc_catalog *c, const struct krc_schema_query *query
 {
     if ((*type = krc_schema_cache_peek(&c->cache, query)) != NULL)
         return KRC_OK;
-    struct krc_buffer path = {0};
+    KRC_AUTO(krc_buffer_free) struct krc_buffer path = {0};
     char id[KRC_UUID_TEXT_SIZE];
-    int rc = write_path(c, query, id, &path, error);
-    if (rc >= 0)
-        rc = find(c, query, id, (const char *)path.data, type, error);
-    krc_buffer_free(&path);
-    return rc;
+    KRC_TRY(write_path(c, query, id, &path, error));
+    return find(c, query, id, (const char *)path.data, type, error);
 }
 
 int krc_catalog_copy(struct krc_catalog *c, const struct krc_schema_query *query,

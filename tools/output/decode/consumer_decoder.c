@@ -8,6 +8,7 @@
 #include "output/decode/binding.h"
 #include "output/decode/decoder.h"
 #include "output/decode/json_printer.h"
+#include "util/cleanup.h"
 
 enum { JSON_KEPT_BYTES = 4 << 20 };
 
@@ -164,13 +165,10 @@ static int visit_for_binding(krc_decoder *d, const struct krc_encoded_field *fie
 {
     if (krc_field_decoder_has_objects(d->fields, field))
         return krc_field_decoder_visit(d->fields, field, visitor, error);
-    struct krc_buffer json = {0};
-    int rc = print_field(d, field, &json, error);
-    if (rc >= 0)
-        rc = visitor->visit(
-            visitor, &(struct krc_value){KRC_VALUE_JSON, .bytes = {json.data, json.len}}, error);
-    krc_buffer_free(&json);
-    return rc;
+    KRC_AUTO(krc_buffer_free) struct krc_buffer json = {0};
+    KRC_TRY(print_field(d, field, &json, error));
+    return visitor->visit(
+        visitor, &(struct krc_value){KRC_VALUE_JSON, .bytes = {json.data, json.len}}, error);
 }
 
 const void *krc_private_decoder_binding(void)

@@ -17,6 +17,7 @@
 #include "output/decode/protobuf.h"
 #include "output/decode/schema_file.h"
 #include "output/decode/schema_text.h"
+#include "util/cleanup.h"
 
 void krc_field_decoder_note_once(struct krc_field_decoder *d, enum krc_field_decoder_note which,
                                  const char *text)
@@ -363,21 +364,20 @@ static void set_checksum(char setting[KRC_SETTING_SIZE], const struct krc_decode
 static int parse_avro_file(struct krc_field_decoder *d, struct krc_decode_rule *rule,
                            const char *text, krc_error *error)
 {
+    KRC_AUTO(krc_avro_parser_free)
     struct krc_avro_parser parser = {.arena = &d->schemas,
                                      .has_connect_types = d->owner.config->connect_types};
-    struct krc_buffer compact = {0};
+    KRC_AUTO(krc_buffer_free) struct krc_buffer compact = {0};
     text += krc_utf8_mark(text, strlen(text));
     const struct krc_avro_type *type = NULL;
     int rc = krc_avro_parse(&parser, text, &type, error);
     rule->schema = type;
-    if (rc >= 0)
-        rc = krc_avro_fingerprint(rule->schema, &rule->fingerprint, error);
-    if (rc >= 0 && (rc = krc_json_copy(&compact, krc_bytes_of(text), error)) >= 0)
-        set_checksum(rule->setting, rule,
-                     rc == 1 ? krc_crc32c(0, compact.data, compact.len)
-                             : krc_crc32c(0, text, strlen(text)));
-    krc_avro_parser_free(&parser);
-    krc_buffer_free(&compact);
+    KRC_TRY(rc);
+    KRC_TRY(krc_avro_fingerprint(rule->schema, &rule->fingerprint, error));
+    KRC_TRY(rc = krc_json_copy(&compact, krc_bytes_of(text), error));
+    set_checksum(rule->setting, rule,
+                 rc == 1 ? krc_crc32c(0, compact.data, compact.len)
+                         : krc_crc32c(0, text, strlen(text)));
     return rc;
 }
 
@@ -421,19 +421,21 @@ static int parse_schema_file(struct krc_field_decoder *d, struct krc_decode_rule
                              const char *path, const char *text, const char *message,
                              krc_error *error)
 {
-    struct krc_buffer own = {0};
+    KRC_AUTO(krc_buffer_free) struct krc_buffer own = {0};
     bool is_json = rule->row->format == KRC_SCHEMA_JSON;
     krc_error why;
     if (rule->row->format == KRC_SCHEMA_PROTOBUF)
         return parse_proto_file(rule, path, text, message, error);
-    int rc = text == NULL ? krc_read_schema_text(path, &own, error) : KRC_OK;
-    text = text != NULL ? text : (const char *)own.data;
-    if (rc >= 0 && (rc = is_json ? parse_json_file(d, rule, path, text, &why)
-                                 : parse_avro_file(d, rule, text, &why)) < 0)
-        rc = krc_fail(error, rc == KRC_E_CORRUPT ? KRC_E_INVALID : rc, "cannot use the %s %s: %s",
-                      is_json ? "JSON Schema" : "Avro schema", path, why.message);
-    krc_buffer_free(&own);
-    return rc < 0 ? rc : KRC_OK;
+    if (text == NULL) {
+        KRC_TRY(krc_read_schema_text(path, &own, error));
+        text = (const char *)own.data;
+    }
+    int rc =
+        is_json ? parse_json_file(d, rule, path, text, &why) : parse_avro_file(d, rule, text, &why);
+    if (rc < 0)
+        return krc_fail(error, rc == KRC_E_CORRUPT ? KRC_E_INVALID : rc, "cannot use the %s %s: %s",
+                        is_json ? "JSON Schema" : "Avro schema", path, why.message);
+    return KRC_OK;
 }
 
 /* `argument`: the path, and then the message of bare Protobuf, or the ids of avro:FILE. */

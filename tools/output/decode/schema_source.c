@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "base/bytes.h"
+#include "util/cleanup.h"
 #include "util/json_string.h"
 #include "output/decode/references.h"
 #include "store_tables/schemas.h"
@@ -193,14 +194,15 @@ static int parse_answer(const char *path, const char *text, struct krc_json **an
 int krc_schema_source_get(struct krc_schema_source *c, const char *path, int64_t doubt_ms,
                           struct krc_json **description, krc_error *error)
 {
-    struct krc_buffer text = {0};
+    KRC_AUTO(krc_buffer_free) struct krc_buffer text = {0};
     *description = NULL;
     int found = get_text(c, path, doubt_ms, &text, error);
-    int rc = found == 1 ? parse_answer(path, text_in(&text), description, error) : found;
-    if (rc >= 0 && c->copy_to != NULL)
-        rc = krc_saved_schema_put(c->copy_to, path, found ? text_in(&text) : "", error);
-    krc_buffer_free(&text);
-    return rc < 0 ? rc : found;
+    KRC_TRY(found);
+    if (found == 1)
+        KRC_TRY(parse_answer(path, text_in(&text), description, error));
+    if (c->copy_to != NULL)
+        KRC_TRY(krc_saved_schema_put(c->copy_to, path, found ? text_in(&text) : "", error));
+    return found;
 }
 
 /* The latest version of a subject may change in the same registry, so a stored one stays valid. */
@@ -219,16 +221,17 @@ static int get_current_text(struct krc_schema_source *c, const char *path, bool 
 int krc_schema_source_get_current(struct krc_schema_source *c, const char *path, bool replaces,
                                   struct krc_json **description, krc_error *error)
 {
-    struct krc_buffer text = {0};
+    KRC_AUTO(krc_buffer_free) struct krc_buffer text = {0};
     *description = NULL;
     int found = get_current_text(c, path, replaces, &text, error);
-    int rc = found == 1 ? parse_answer(path, text_in(&text), description, error) : found;
-    if (rc >= 0 && found == 1 && replaces && c->copy_to != NULL)
-        rc = krc_saved_schema_put(c->copy_to, path, text_in(&text), error);
-    if (rc >= 0 && found == 1 && replaces)
-        rc = save(c, path, text_in(&text), error);
-    krc_buffer_free(&text);
-    return rc < 0 ? rc : found;
+    if (found != 1)
+        return found;
+    KRC_TRY(parse_answer(path, text_in(&text), description, error));
+    if (replaces && c->copy_to != NULL)
+        KRC_TRY(krc_saved_schema_put(c->copy_to, path, text_in(&text), error));
+    if (replaces)
+        KRC_TRY(save(c, path, text_in(&text), error));
+    return 1;
 }
 
 /* ---- Opening and closing ------------------------------------------------------------------- */

@@ -12,6 +12,7 @@
 #include "output/decode/protobuf.h"
 #include "output/decode/references.h"
 #include "store_tables/schemas.h"
+#include "util/cleanup.h"
 
 enum { PARSED_BYTES_MAX = 64 << 20, SKIP_CHECKS_MS = 60 * 1000 };
 
@@ -106,30 +107,24 @@ static bool next_text(const struct schema_texts *t, const char **name, const cha
 
 static int sum_avro(const struct schema_texts *t, uint64_t *sum, krc_error *error)
 {
-    struct krc_arena arena = {.limit = PARSED_BYTES_MAX};
+    KRC_AUTO(krc_arena_free) struct krc_arena arena = {.limit = PARSED_BYTES_MAX};
+    KRC_AUTO(krc_avro_parser_free)
     struct krc_avro_parser parser = {&arena, .has_connect_types = true};
     const struct krc_avro_type *type = NULL;
-    int rc = KRC_OK;
-    for (const char *name = NULL, *text = NULL; rc >= 0 && next_text(t, &name, &text);)
-        rc = krc_avro_parse(&parser, text, &type, error);
-    if (rc >= 0)
-        rc = krc_avro_checksum(type, sum, error);
-    krc_avro_parser_free(&parser);
-    krc_arena_free(&arena);
-    return rc;
+    for (const char *name = NULL, *text = NULL; next_text(t, &name, &text);)
+        KRC_TRY(krc_avro_parse(&parser, text, &type, error));
+    return krc_avro_checksum(type, sum, error);
 }
 
 static int sum_protobuf(const struct schema_texts *t, uint64_t *sum, krc_error *error)
 {
-    struct krc_proto_pools pools = {0};
+    KRC_AUTO(krc_protobuf_free_all) struct krc_proto_pools pools = {0};
     const struct krc_proto_pool *pool = NULL;
-    int rc = krc_protobuf_load(error);
-    for (const char *name = NULL, *text = NULL; rc >= 0 && next_text(t, &name, &text);)
-        rc = krc_protobuf_add(&pools, &pool, name, text, error);
-    if (rc >= 0)
-        *sum = krc_protobuf_checksum(pool);
-    krc_protobuf_free_all(&pools);
-    return rc;
+    KRC_TRY(krc_protobuf_load(error));
+    for (const char *name = NULL, *text = NULL; next_text(t, &name, &text);)
+        KRC_TRY(krc_protobuf_add(&pools, &pool, name, text, error));
+    *sum = krc_protobuf_checksum(pool);
+    return KRC_OK;
 }
 
 static int sum_json(const struct schema_texts *t, uint64_t *sum, krc_error *error)
@@ -279,14 +274,13 @@ static int check_moved_schema(struct krc_schema_source *source, const char *path
 int krc_check_moved_registry(struct krc_schema_source *source, krc_error *error)
 {
     const char *urls = source->registry.urls;
-    struct krc_buffer path = {0};
+    KRC_AUTO(krc_buffer_free) struct krc_buffer path = {0};
     if (source->store == NULL || krc_schema_source_is_offline(source))
         return KRC_OK;
-    int rc = krc_buffer_append(&path, "", 1, error);
-    while (rc >= 0 && (rc = krc_store_next_other_schema(source->store, urls, &path, error)) == 1)
-        rc = check_moved_schema(source, (const char *)path.data, error);
-    if (rc >= 0 && path.data[0] != '\0')
-        rc = krc_store_move_schemas(source->store, urls, error);
-    krc_buffer_free(&path);
-    return rc;
+    KRC_TRY(krc_buffer_append(&path, "", 1, error));
+    int rc;
+    while ((rc = krc_store_next_other_schema(source->store, urls, &path, error)) == 1)
+        KRC_TRY(check_moved_schema(source, (const char *)path.data, error));
+    KRC_TRY(rc);
+    return path.data[0] != '\0' ? krc_store_move_schemas(source->store, urls, error) : KRC_OK;
 }

@@ -10,10 +10,14 @@
 #include <strings.h>
 
 #include "consumer/config/security.h"
+#include "util/cleanup.h"
 
-static int join(struct krc_secrets *secrets, const struct krc_sasl_settings *sasl,
-                const char **user_info, krc_error *error)
+static int inherit(struct krc_secrets *secrets, const krc_config *config, const char **user_info,
+                   krc_error *error)
 {
+    KRC_AUTO(krc_security_free) struct krc_security security = {0};
+    KRC_TRY(krc_security_of(&security, config, error));
+    const struct krc_sasl_settings *sasl = &security.sasl_settings;
     struct krc_buffer text = {0};
     if (sasl->username == NULL || *sasl->username == '\0' || sasl->password == NULL)
         return krc_fail(error, KRC_E_INVALID,
@@ -24,16 +28,6 @@ static int join(struct krc_secrets *secrets, const struct krc_sasl_settings *sas
     snprintf((char *)text.data, text.len, "%s:%s", sasl->username, sasl->password);
     krc_secret_keep(secrets, text, user_info);
     return KRC_OK;
-}
-
-static int inherit(struct krc_secrets *secrets, const krc_config *config, const char **user_info,
-                   krc_error *error)
-{
-    struct krc_security security;
-    KRC_TRY(krc_security_of(&security, config, error));
-    int rc = join(secrets, &security.sasl_settings, user_info, error);
-    krc_security_free(&security);
-    return rc;
 }
 
 int krc_user_info_of(struct krc_secrets *secrets, const krc_config *config, const char *in_url,

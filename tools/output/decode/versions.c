@@ -10,6 +10,7 @@
 #include "output/decode/avro.h"
 #include "output/decode/json_shape.h"
 #include "output/decode/protobuf.h"
+#include "util/cleanup.h"
 
 enum { VERSIONS_MAX = 2000 }; /* the newest */
 
@@ -27,17 +28,14 @@ struct subject_listing {
 static int get_of_subject(struct subject_listing *l, int64_t version, struct krc_json **response,
                           krc_error *error)
 {
-    struct krc_strbuf path = {.has_failed = l->subject.has_failed};
+    KRC_AUTO(krc_strbuf_free) struct krc_strbuf path = {.has_failed = l->subject.has_failed};
     *response = NULL;
     krc_build(&path, "/subjects/%s/versions", krc_built(&l->subject));
     if (version >= 0)
         krc_build(&path, "/%d", (int)version);
     krc_build(&path, "%s", l->options);
-    int rc = krc_strbuf_check(&path, error);
-    if (rc >= 0)
-        rc = krc_catalog_ask(l->catalog, krc_built(&path), version < 0, response, error);
-    krc_strbuf_free(&path);
-    return rc;
+    KRC_TRY(krc_strbuf_check(&path, error));
+    return krc_catalog_ask(l->catalog, krc_built(&path), version < 0, response, error);
 }
 
 /* One that cannot be parsed cannot decode any record either. */
@@ -60,19 +58,17 @@ static int add_version(struct subject_listing *l, int64_t version, krc_error *er
 
 static int add_versions(struct subject_listing *l, const struct krc_json *array, krc_error *error)
 {
-    int64_t *numbers = calloc(array->count + 1, sizeof *numbers);
+    KRC_AUTO_PTR(free) int64_t *numbers = calloc(array->count + 1, sizeof *numbers);
     size_t count = 0;
-    int rc = KRC_OK;
     if (numbers == NULL)
         return krc_fail_nomem(error, array->count);
     for (const struct krc_json *item = array->first; item != NULL; item = item->next)
         if ((numbers[count] = krc_json_natural(item, INT32_MAX)) >= 0)
             count++;
     qsort(numbers, count, sizeof *numbers, krc_order_int64);
-    for (size_t i = count > VERSIONS_MAX ? count - VERSIONS_MAX : 0; rc >= 0 && i < count; i++)
-        rc = add_version(l, numbers[i], error);
-    free(numbers);
-    return rc < 0 ? rc : 1;
+    for (size_t i = count > VERSIONS_MAX ? count - VERSIONS_MAX : 0; i < count; i++)
+        KRC_TRY(add_version(l, numbers[i], error));
+    return 1;
 }
 
 /* 0: there is no such subject. */

@@ -18,6 +18,7 @@
 
 #include "base/random.h"
 #include "output/journal/uncommitted.h"
+#include "util/cleanup.h"
 
 enum { WAITING_FILES_MAX = 256, REPAIRS_MAX = 3 };
 
@@ -234,18 +235,17 @@ static int try_to_carry(struct krc_journal *j, const struct krc_journal_change *
                         krc_error *error)
 {
     struct krc_storage *storage = j->site->storage;
-    struct krc_buffer content = {0};
+    KRC_AUTO(krc_buffer_free) struct krc_buffer content = {0};
     if (change->count != 1 || j->missing.count > 0 || storage->ops->take_held == NULL)
         return 0;
     struct krc_file staged = file_of(storage, change->first);
-    int is_held = storage->ops->take_held(&staged, &content, error), rc = is_held;
-    if (is_held == 1) {
-        krc_build(&j->newest.files, "%s", krc_built(&change->first->row));
-        rc = krc_carry(&j->newest, staged.name, (struct krc_bytes){content.data, content.len},
-                       error);
-    }
-    krc_buffer_free(&content);
-    return rc < 0 ? rc : is_held;
+    int is_held = storage->ops->take_held(&staged, &content, error);
+    if (is_held != 1)
+        return is_held;
+    krc_build(&j->newest.files, "%s", krc_built(&change->first->row));
+    KRC_TRY(
+        krc_carry(&j->newest, staged.name, (struct krc_bytes){content.data, content.len}, error));
+    return 1;
 }
 
 /* Gives the next commit its files, and returns their enum krc_files_state. */

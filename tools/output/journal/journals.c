@@ -5,6 +5,7 @@
 
 #include "base/vec.h"
 #include "store_tables/snapshot.h"
+#include "util/cleanup.h"
 
 enum { DISK_THREADS = 4 };
 
@@ -72,20 +73,20 @@ int krc_journals_find(struct krc_journals *all, const char *topic, int32_t parti
 static int find_leftovers(struct krc_journals *all, const struct krc_partition_map *wanted,
                           krc_error *error)
 {
-    struct krc_listing l = {KRC_LIST_STAGED, .prefix = ""};
+    KRC_AUTO(krc_listing_free) struct krc_listing l = {KRC_LIST_STAGED, .prefix = ""};
     struct krc_journal *journal;
     struct krc_file_id id;
     int rc = krc_storage_list(all->site.storage, &l, error);
-    if (rc == KRC_E_REFUSED || rc == KRC_E_UNSUPPORTED)
-        rc = KRC_OK;
-    for (size_t i = 0; rc >= 0 && i < l.count; i++)
-        if (krc_is_own_name(all->site.naming, l.entries[i].name, &id) &&
-            krc_partition_map_find(wanted, id.topic, id.partition) != NULL &&
-            (rc = krc_journals_find(all, id.topic, id.partition, &journal, error)) >= 0)
-            krc_build(&journal->leftovers, "%s%c%s%c", l.entries[i].name, 0, l.entries[i].upload,
-                      0);
-    krc_listing_free(&l);
-    return rc;
+    if (rc != KRC_E_REFUSED && rc != KRC_E_UNSUPPORTED)
+        KRC_TRY(rc);
+    for (size_t i = 0; i < l.count; i++) {
+        if (!krc_is_own_name(all->site.naming, l.entries[i].name, &id) ||
+            krc_partition_map_find(wanted, id.topic, id.partition) == NULL)
+            continue;
+        KRC_TRY(krc_journals_find(all, id.topic, id.partition, &journal, error));
+        krc_build(&journal->leftovers, "%s%c%s%c", l.entries[i].name, 0, l.entries[i].upload, 0);
+    }
+    return KRC_OK;
 }
 
 /* Lists a small archive once, instead of once for each partition. */
@@ -105,20 +106,21 @@ static int take_overview(struct krc_journals *all, size_t partitions, krc_error 
     return KRC_OK;
 }
 
-static int claim(struct krc_journals *all, const struct krc_replay_partition *list, size_t count,
-                 struct krc_partition_map *wanted, krc_error *error)
+int krc_journals_claim(struct krc_journals *all, const struct krc_replay_partition *list,
+                       size_t count, krc_error *error)
 {
+    KRC_AUTO(krc_partition_map_free) struct krc_partition_map wanted = {0};
     struct krc_journal *journal;
     for (size_t i = 0; i < count; i++) {
         KRC_TRY(krc_journals_find(all, list[i].topic, list[i].partition, &journal, error));
         if (!journal->is_claimed)
-            KRC_TRY(krc_partition_map_add(wanted, list[i].topic, list[i].partition, i, error));
+            KRC_TRY(krc_partition_map_add(&wanted, list[i].topic, list[i].partition, i, error));
     }
-    if (wanted->tree == NULL)
+    if (wanted.tree == NULL)
         return KRC_OK;
     bool seems_empty = atomic_exchange(&all->is_untouched, false);
     if (!seems_empty)
-        KRC_TRY(find_leftovers(all, wanted, error));
+        KRC_TRY(find_leftovers(all, &wanted, error));
     if (atomic_exchange(&all->needs_overview, false) && !seems_empty)
         KRC_TRY(take_overview(all, count, error));
     for (size_t i = 0; i < count; i++) {
@@ -127,15 +129,6 @@ static int claim(struct krc_journals *all, const struct krc_replay_partition *li
             krc_journal_claim(journal, seems_empty);
     }
     return KRC_OK;
-}
-
-int krc_journals_claim(struct krc_journals *all, const struct krc_replay_partition *partitions,
-                       size_t count, krc_error *error)
-{
-    struct krc_partition_map wanted = {0};
-    int rc = claim(all, partitions, count, &wanted, error);
-    krc_partition_map_free(&wanted);
-    return rc;
 }
 
 /* ---- Commits --------------------------------------------------------------------------------- */

@@ -8,19 +8,19 @@
 #include "archive/carried.h"
 #include "store_tables/snapshot.h"
 #include "store_tables/sinks.h"
+#include "util/cleanup.h"
 
 /* 1 or 0.  Files that the operating system creates do not count. */
 static int has_any_object(struct krc_storage *storage, krc_error *error)
 {
     char name[KRC_FILE_NAME_MAX] = "";
     do {
+        KRC_AUTO(krc_listing_free)
         struct krc_listing l = {KRC_LIST_FILES, "", *name != '\0' ? name : NULL, .enough = 1};
-        int rc = krc_storage_list(storage, &l, error);
-        bool is_found = l.count > 0;
-        snprintf(name, sizeof name, "%s", is_found ? l.entries[0].name : "");
-        krc_listing_free(&l);
-        if (rc < 0 || !is_found)
-            return rc < 0 ? rc : 0;
+        KRC_TRY(krc_storage_list(storage, &l, error));
+        if (l.count == 0)
+            return 0;
+        snprintf(name, sizeof name, "%s", l.entries[0].name);
     } while (krc_is_system_name(name) && strlen(name) < sizeof name - 1);
     return 1;
 }

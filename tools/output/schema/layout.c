@@ -11,6 +11,7 @@
 #include "output/schema/names.h"
 #include "output/schema/text.h"
 #include "output/schema/variants.h"
+#include "util/cleanup.h"
 
 enum { FORMAT_WITH_VARIANTS = 2 };
 
@@ -94,12 +95,9 @@ static int add_stored_sides(struct krc_layout *layout, const struct krc_json *li
 
 int krc_layout_add_text(struct krc_layout *layout, const char *text, krc_error *error)
 {
-    struct krc_json *json;
-    int rc = krc_json_parse_sequence(&json, krc_bytes_of(text), error);
-    if (rc >= 0)
-        rc = add_stored_sides(layout, json->first, error);
-    krc_json_free(json);
-    return rc;
+    KRC_AUTO_PTR(krc_json_free) struct krc_json *json = NULL;
+    KRC_TRY(krc_json_parse_sequence(&json, krc_bytes_of(text), error));
+    return add_stored_sides(layout, json->first, error);
 }
 
 int krc_layout_print(const struct krc_layout *layout, struct krc_strbuf *text, krc_error *error)

@@ -12,6 +12,7 @@
 
 #include "base/files.h"
 #include "base/system.h"
+#include "util/cleanup.h"
 
 enum { LOCK_BYTES = 3 * 4096 };
 
@@ -47,15 +48,12 @@ int krc_lock_write(const struct krc_lock *lock, const char *lines, bool flushes,
 /* Keeps the lines after the former owner's. */
 static int sign(const struct krc_lock *lock, krc_error *error)
 {
-    struct krc_buffer text = {0};
-    int rc = krc_read_to_end(lock->fd, &text, LOCK_BYTES) != 0
-                 ? krc_fail_errno(error, "cannot read %s", lock->path)
-                 : krc_buffer_append(&text, "", 1, error);
-    const char *end = rc >= 0 ? strchr((const char *)text.data, '\n') : NULL;
-    if (rc >= 0)
-        rc = krc_lock_write(lock, end != NULL ? end + 1 : "", false, error);
-    krc_buffer_free(&text);
-    return rc;
+    KRC_AUTO(krc_buffer_free) struct krc_buffer text = {0};
+    if (krc_read_to_end(lock->fd, &text, LOCK_BYTES) != 0)
+        return krc_fail_errno(error, "cannot read %s", lock->path);
+    KRC_TRY(krc_buffer_append(&text, "", 1, error));
+    const char *end = strchr((const char *)text.data, '\n');
+    return krc_lock_write(lock, end != NULL ? end + 1 : "", false, error);
 }
 
 int krc_lock_take(struct krc_lock *lock, const char *path, const char *where, const char *output,

@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "base/json.h"
+#include "util/cleanup.h"
 
 enum {
     SPILL_BYTES = 256 << 10,
@@ -192,14 +193,13 @@ static int write_frames(struct krc_stream *s, bool drain, krc_error *error)
 /* Puts the rested bytes back in front of `plain`. */
 static int wake_rested(struct krc_stream *s, krc_error *error)
 {
-    struct krc_buffer all = {0};
-    int rc = krc_buffer_reserve(&all, waiting_bytes(s), error);
-    while (rc >= 0 && krc_spool_length(&s->rested) > 0)
-        rc = krc_spool_take(&s->rested, &all, error);
-    if (rc >= 0 && (rc = krc_buffer_append(&all, s->plain.data, s->plain.len, error)) >= 0)
-        krc_buffer_swap(&s->plain, &all);
-    krc_buffer_free(&all);
-    return rc;
+    KRC_AUTO(krc_buffer_free) struct krc_buffer all = {0};
+    KRC_TRY(krc_buffer_reserve(&all, waiting_bytes(s), error));
+    while (krc_spool_length(&s->rested) > 0)
+        KRC_TRY(krc_spool_take(&s->rested, &all, error));
+    KRC_TRY(krc_buffer_append(&all, s->plain.data, s->plain.len, error));
+    krc_buffer_swap(&s->plain, &all);
+    return KRC_OK;
 }
 
 static int begin_frame(struct krc_stream *s, krc_error *error)
