@@ -14,6 +14,7 @@
 #include "kafka/logdir/times.h"
 #include "output/encoders/segment.h"
 #include "replay/partition.h"
+#include "util/cleanup.h"
 
 /* ---- A folder or an archive ----------------------------------------------------------------- */
 
@@ -183,18 +184,17 @@ static int find_markers(struct krc_partition_writer *writer, struct krc_codecs *
 static int add_from_cluster(struct krc_partition_writer *writer, krc_error *error)
 {
     struct krc_log_offsets log;
-    struct krc_index open = {0};
+    KRC_AUTO(krc_index_free) struct krc_index open = {0};
     writer->tracker.source->ops->log_offsets(writer->tracker.source, &log);
     /* a run that had nothing to fetch does not know the high watermark */
     if (log.high_watermark >= 0 && writer->tracker.offsets.position >= log.high_watermark)
         return KRC_OK;
-    int rc = find_open(writer, &open, error);
-    if (rc >= 0 && open.count > 0)
-        rc = find_markers(writer, writer->tracker.source->codecs, &open, error);
-    if (rc >= 0 && open.count > 0)
+    KRC_TRY(find_open(writer, &open, error));
+    if (open.count > 0)
+        KRC_TRY(find_markers(writer, writer->tracker.source->codecs, &open, error));
+    if (open.count > 0)
         report_unfound(writer, open.count);
-    krc_index_free(&open);
-    return rc;
+    return KRC_OK;
 }
 
 /* ---- Both ----------------------------------------------------------------------------------- */

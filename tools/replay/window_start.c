@@ -3,6 +3,7 @@
 
 #include "consumer/source/places.h"
 #include "scope/scope.h"
+#include "util/cleanup.h"
 #include "window/backup_window.h"
 #include "admin/settings/deleted_start.h"
 
@@ -87,19 +88,21 @@ static bool is_new_to_output(const struct krc_partition_writer *w)
 
 int krc_find_deleted_starts(struct krc_replay_run *run, krc_error *error)
 {
+    KRC_AUTO(krc_backup_window_free)
     struct krc_backup_window window = {0, KRC_KIND_WINDOW_UNPROVEN, krc_run_report, .arg = run};
     int64_t start_ms = krc_start_time(&run->range);
-    int rc = KRC_OK;
-    for (size_t i = 0; rc >= 0 && start_ms >= 0 && i < run->options->partition_count; i++) {
+    for (size_t i = 0; start_ms >= 0 && i < run->options->partition_count; i++) {
         const struct krc_replay_partition *p = &run->options->partitions[i];
         const struct krc_log_place *at = krc_log_places_get(&run->places, p->topic, p->partition);
         window.until = p->until;
-        if (at != NULL && (rc = krc_judge_backup_start(&window, at, start_ms, p->start, error)) ==
-                              KRC_OVERDUE_YES)
-            rc = krc_partition_map_add(&run->deleted_starts, p->topic, p->partition, i, error);
+        if (at == NULL)
+            continue;
+        int verdict = krc_judge_backup_start(&window, at, start_ms, p->start, error);
+        KRC_TRY(verdict);
+        if (verdict == KRC_OVERDUE_YES)
+            KRC_TRY(krc_partition_map_add(&run->deleted_starts, p->topic, p->partition, i, error));
     }
-    krc_backup_window_free(&window);
-    return rc;
+    return KRC_OK;
 }
 
 void krc_check_window_in_files(struct krc_partition_writer *w)

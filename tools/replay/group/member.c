@@ -8,6 +8,7 @@
 #include "kafka/cluster/cluster.h"
 #include "replay/job.h"
 #include "replay/group/predecessor.h"
+#include "util/cleanup.h"
 
 /* ---- What is held --------------------------------------------------------------------------- */
 
@@ -125,17 +126,15 @@ static int renew(struct krc_replay_job *job, const struct fetched *f, krc_error 
 
 int krc_job_begin_at_group_offsets(struct krc_replay_job *job, krc_error *error)
 {
-    struct fetched f;
-    int rc = fetch_offsets(job, &f, KRC_PARTITION_ASSIGNED, error);
-    if (rc >= 0)
-        rc = renew(job, &f, error);
-    for (size_t i = 0; rc >= 0 && i < f.count; i++) {
+    KRC_AUTO(free_fetched) struct fetched f = {0};
+    KRC_TRY(fetch_offsets(job, &f, KRC_PARTITION_ASSIGNED, error));
+    KRC_TRY(renew(job, &f, error));
+    for (size_t i = 0; i < f.count; i++) {
         struct krc_owned_partition *owned = still_owned(job, &f, i);
         if (owned != NULL)
             begin(job, owned, &f.list[i]);
     }
-    free_fetched(&f);
-    return rc;
+    return KRC_OK;
 }
 
 static int renew_if_due(struct krc_replay_job *job, krc_error *error)
@@ -236,16 +235,19 @@ static int is_available(struct krc_replay_job *job, const char *text, krc_error 
 static int join_available(struct krc_replay_job *job, krc_error *error)
 {
     const krc_replay_options *options = job->run->options;
-    const char **topics = calloc(options->topic_count + 1, sizeof *topics);
+    KRC_AUTO_PTR(free) const char **topics = calloc(options->topic_count + 1, sizeof *topics);
     size_t count = 0;
-    int rc = topics == NULL ? krc_fail_nomem(error, options->topic_count) : KRC_OK;
-    for (size_t i = 0; rc >= 0 && i < options->topic_count; i++)
-        if ((rc = is_available(job, options->topics[i], error)) > 0)
+    if (topics == NULL)
+        return krc_fail_nomem(error, options->topic_count);
+    for (size_t i = 0; i < options->topic_count; i++) {
+        int may_join = is_available(job, options->topics[i], error);
+        KRC_TRY(may_join);
+        if (may_join)
             topics[count++] = options->topics[i];
-    if (rc >= 0 && count > 0)
-        rc = krc_client_join(job->client, topics, count, error);
-    free(topics);
-    return rc < 0 ? rc : count > 0;
+    }
+    if (count > 0)
+        KRC_TRY(krc_client_join(job->client, topics, count, error));
+    return count > 0;
 }
 
 int krc_job_join_group(struct krc_replay_job *job, krc_error *error)

@@ -9,6 +9,7 @@
 #include "replay/journal/rewrite.h"
 #include "replay/journal/writer.h"
 #include "replay/start_notes.h"
+#include "util/cleanup.h"
 
 enum { GROUP_COMMITS_APART_MS = 500, GROUP_RETRY_MS = 5000 };
 
@@ -144,6 +145,7 @@ static bool is_to_take(const struct krc_replay_job *job, const struct krc_owned_
 static int begin_in_bucket(struct krc_replay_job *job, bool retakes, krc_error *error)
 {
     struct krc_membership *member = job->client->cluster.member;
+    KRC_AUTO_PTR(free)
     struct krc_replay_partition *list = calloc(member->owned_count + 1, sizeof *list);
     size_t count = 0;
     if (list == NULL)
@@ -154,11 +156,9 @@ static int begin_in_bucket(struct krc_replay_job *job, bool retakes, krc_error *
         if (is_to_take(job, &member->owned[i], retakes))
             list[count++] = (struct krc_replay_partition){member->owned[i].topic->name,
                                                           .partition = member->owned[i].partition};
-    int rc =
-        KRC_AWAY(job->client, krc_journals_claim(job->run->output.journals, list, count, error));
-    free(list);
-    for (size_t i = 0; rc >= 0 && i < member->owned_count && job->run->state == KRC_RUN_GOES_ON;
-         i++) {
+    KRC_TRY(
+        KRC_AWAY(job->client, krc_journals_claim(job->run->output.journals, list, count, error)));
+    for (size_t i = 0; i < member->owned_count && job->run->state == KRC_RUN_GOES_ON; i++) {
         struct krc_owned_partition *owned = &member->owned[i];
         if (!is_to_take(job, owned, retakes))
             continue;
@@ -166,7 +166,7 @@ static int begin_in_bucket(struct krc_replay_job *job, bool retakes, krc_error *
             krc_member_confirm(owned);
         krc_job_begin(job, owned->topic, owned->partition, KRC_STORED, KRC_NO_END, NULL);
     }
-    return rc;
+    return KRC_OK;
 }
 
 static int rebalance(struct krc_replay_job *job, krc_error *error)
