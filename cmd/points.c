@@ -14,6 +14,7 @@
 #include "cmd/common/table.h"
 #include "cmd/common/times.h"
 #include "cmd/common/verdict.h"
+#include "util/cleanup.h"
 
 struct points {
     struct cmd_source source;
@@ -69,15 +70,11 @@ static int print_table(const krc_restore_point_list *list, krc_error *error)
 
 static int load(const struct points *a, krc_restore_point_list **list, krc_error *error)
 {
-    krc_options *options = NULL;
-    int rc = KRC_OK;
-    for (size_t i = 0; rc >= 0 && i < a->source.selection.count; i++)
-        rc = cmd_select_option(&options, krc_topic_set_name(&a->source.selection, i),
-                               KRC_ALL_PARTITIONS, error);
-    if (rc >= 0)
-        rc = krc_list_points(a->source.config, a->archive, options, list, error);
-    krc_options_free(options);
-    return rc;
+    KRC_AUTO_PTR(krc_options_free) krc_options *options = NULL;
+    for (size_t i = 0; i < a->source.selection.count; i++)
+        KRC_TRY(cmd_select_option(&options, krc_topic_set_name(&a->source.selection, i),
+                                  KRC_ALL_PARTITIONS, error));
+    return krc_list_points(a->source.config, a->archive, options, list, error);
 }
 
 static int run(void *arg)

@@ -15,6 +15,7 @@
 #include "cmd/common/run.h"
 #include "cmd/common/times.h"
 #include "cmd/common/verdict.h"
+#include "util/cleanup.h"
 
 struct status {
     struct cmd_source source;
@@ -118,18 +119,16 @@ static void print_status(const struct krc_backup_status *s)
 
 static int load_status(struct status *a, struct krc_backup_status **result, krc_error *error)
 {
-    krc_options *options = NULL;
+    KRC_AUTO_PTR(krc_options_free) krc_options *options = NULL;
     char age[24];
     snprintf(age, sizeof age, "%" PRId64, a->max_age_ms);
-    int rc = cmd_set_options(
-        &options, CMD_OPTIONS({"max-age-ms", a->max_age_ms > 0 ? age : NULL, "--max-age"}), error);
-    if (rc >= 0 && a->source.selection.count > 0 &&
-        (rc = cmd_filter_and_match(&a->matches, cmd_wants, &a->source, options, error)) >= 0)
-        rc = cmd_select_named(&options, &a->source.selection, error);
-    if (rc >= 0)
-        rc = krc_check_backup(a->source.config, a->archive, options, result, error);
-    krc_options_free(options);
-    return rc;
+    KRC_TRY(cmd_set_options(
+        &options, CMD_OPTIONS({"max-age-ms", a->max_age_ms > 0 ? age : NULL, "--max-age"}), error));
+    if (a->source.selection.count > 0) {
+        KRC_TRY(cmd_filter_and_match(&a->matches, cmd_wants, &a->source, options, error));
+        KRC_TRY(cmd_select_named(&options, &a->source.selection, error));
+    }
+    return krc_check_backup(a->source.config, a->archive, options, result, error);
 }
 
 /* The library requires the topics that are named.  It knows patterns only as a filter. */

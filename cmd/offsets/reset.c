@@ -9,6 +9,7 @@
 #include "cmd/common/verdict.h"
 #include "cmd/offsets/offsets.h"
 #include "cmd/common/times.h"
+#include "util/cleanup.h"
 
 #define MAX_NAMED 100000 /* more partitions are a typing mistake */
 
@@ -243,21 +244,16 @@ static int plan_groups_of(struct resetting *r, const krc_committed_list *list)
 
 static int plan_all_groups(struct resetting *r)
 {
-    struct offsets_rows rows;
-    int rc = offsets_load(r->options, r->admin, NULL, &rows, &r->error);
-    if (rc >= 0)
-        rc = offsets_check_hidden_groups(r->admin, &r->error);
-    if (rc >= 0) {
-        (void)offsets_report_failures(&rows);
-        rc = check_selected(r->options, r->admin, rows.list, rows.all, &r->error);
-    }
-    if (rc >= 0)
-        rc = plan_groups_of(r, rows.list);
-    if (rc >= 0 && krc_committed_count(rows.list) == 0)
-        rc = cmd_error(&r->error, KRC_E_NOT_FOUND,
-                       "nothing to reset: no group has a committed offset of these partitions");
-    offsets_free(&rows);
-    return rc;
+    KRC_AUTO(offsets_free) struct offsets_rows rows = {0};
+    KRC_TRY(offsets_load(r->options, r->admin, NULL, &rows, &r->error));
+    KRC_TRY(offsets_check_hidden_groups(r->admin, &r->error));
+    (void)offsets_report_failures(&rows);
+    KRC_TRY(check_selected(r->options, r->admin, rows.list, rows.all, &r->error));
+    KRC_TRY(plan_groups_of(r, rows.list));
+    if (krc_committed_count(rows.list) == 0)
+        return cmd_error(&r->error, KRC_E_NOT_FOUND,
+                         "nothing to reset: no group has a committed offset of these partitions");
+    return KRC_OK;
 }
 
 static int plan_file(struct resetting *r)

@@ -11,6 +11,7 @@
 #include "cmd/common/report.h"
 #include "cmd/common/times.h"
 #include "cmd/common/verdict.h"
+#include "util/cleanup.h"
 
 #define LIVE_READ_MAX "100"
 
@@ -109,17 +110,15 @@ static int load_groups(struct taking *t)
 static int list_without_group(struct taking *t)
 {
     const krc *source = krc_admin_source(t->gather->admin);
-    struct krc_partition_map seen = {0};
+    KRC_AUTO(krc_partition_map_free) struct krc_partition_map seen = {0};
     const struct krc_committed *row;
     struct krc_partition p;
-    int rc = KRC_OK;
-    for (size_t i = 0; rc >= 0 && (row = krc_committed_at(t->rows.list, i)) != NULL; i++)
-        rc = krc_partition_map_add(&seen, row->topic, row->partition, 0, t->error);
-    for (size_t i = 0; rc >= 0 && cmd_next_partition(&t->options->source, source, &i, &p);)
+    for (size_t i = 0; (row = krc_committed_at(t->rows.list, i)) != NULL; i++)
+        KRC_TRY(krc_partition_map_add(&seen, row->topic, row->partition, 0, t->error));
+    for (size_t i = 0; cmd_next_partition(&t->options->source, source, &i, &p);)
         if (krc_partition_map_find(&seen, p.topic, p.partition) == NULL)
-            rc = krc_committed_put(t->snapshot->names, "", p.topic, p.partition, -1, t->error);
-    krc_partition_map_free(&seen);
-    return rc < 0 ? rc : KRC_OK;
+            KRC_TRY(krc_committed_put(t->snapshot->names, "", p.topic, p.partition, -1, t->error));
+    return KRC_OK;
 }
 
 /* `measured`: NULL if no log was named. */
