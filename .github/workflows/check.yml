@@ -10,6 +10,8 @@ jobs:
         with:
           fetch-depth: 0 # the last release's manual comes from the history
       - run: git config --global --add safe.directory '*'
+      - uses: actions/setup-python@v6
+        with: {python-version: "3.15"}
       - uses: actions/setup-python@v6 # it reads .python-version
       - uses: actions/setup-java@v5
         with: {distribution: temurin, java-version: 25}
