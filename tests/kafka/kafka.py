@@ -55,7 +55,11 @@ def reserve(port):
     name = socket.socket(socket.AF_UNIX)
     try:
         name.bind(f"\0krc-test-port-{port}")
-        socket.create_server(("127.0.0.1", port)).close()
+        # The probe must not listen.  A child that another thread forks keeps it until its exec, and
+        # the server could not bind meanwhile.
+        with socket.socket() as probe:
+            probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            probe.bind(("127.0.0.1", port))
     except OSError:
         name.close()
         return False
