@@ -13,6 +13,7 @@
 #include "output/policy.h"
 #include "store_tables/rename_group.h"
 #include "store_tables/sinks.h"
+#include "util/cleanup.h"
 
 /* ---- Options --------------------------------------------------------------------------------- */
 
@@ -101,7 +102,7 @@ struct setting {
 struct setting_list {
     struct setting *all;
     size_t count;
-    struct krc_arena arena;
+    struct krc_arena *arena;
 };
 
 /* "1024", "24h", "15m", "1024, 1h" or "none". */
@@ -130,7 +131,7 @@ static int list_option(struct setting_list *list, const struct krc_output *out,
     struct setting *setting = &list->all[list->count++];
     *setting = (struct setting){option->name, option->flag, "none",
                                 .once = *unset != '\0' ? unset : "none", .option = option};
-    if (value.len > 0 && (setting->value = krc_arena_text(&list->arena, value)) == NULL)
+    if (value.len > 0 && (setting->value = krc_arena_text(list->arena, value)) == NULL)
         return krc_fail_nomem(error, value.len);
     return KRC_OK;
 }
@@ -150,7 +151,7 @@ static int list_setting(struct setting_list *list, const struct krc_output *out,
         KRC_TRY(list_option(list, out, option, error));
         struct krc_bytes value = value_of_option(option, out->config);
         if (is_option_set(option, out->config))
-            KRC_TRY(krc_arena_format(&list->arena, &setting.value, error, "%s%s%.*s", setting.value,
+            KRC_TRY(krc_arena_format(list->arena, &setting.value, error, "%s%s%.*s", setting.value,
                                      option->mark, (int)value.len, (const char *)value.data));
     }
     list->all[list->count++] = setting;
@@ -392,15 +393,12 @@ int krc_output_check_settings(struct krc_output *out, const struct krc_cluster_h
          .once = "none"},
     };
     struct setting all[sizeof computed / sizeof *computed + OUTPUT_OPTION_COUNT + 1] = {};
-    struct setting_list list = {.all = all};
-    int rc = KRC_OK;
-    for (size_t i = 0; rc == KRC_OK && i < sizeof computed / sizeof *computed; i++)
-        rc = list_setting(&list, out, computed[i], error);
-    for (size_t i = 0; rc == KRC_OK && i < OUTPUT_OPTION_COUNT; i++)
+    KRC_AUTO(krc_arena_free) struct krc_arena arena = {};
+    struct setting_list list = {all, .arena = &arena};
+    for (size_t i = 0; i < sizeof computed / sizeof *computed; i++)
+        KRC_TRY(list_setting(&list, out, computed[i], error));
+    for (size_t i = 0; i < OUTPUT_OPTION_COUNT; i++)
         if (output_options[i].repeated_in == NULL)
-            rc = list_option(&list, out, &output_options[i], error);
-    if (rc == KRC_OK)
-        rc = store_or_compare(out, all, here, error);
-    krc_arena_free(&list.arena);
-    return rc;
+            KRC_TRY(list_option(&list, out, &output_options[i], error));
+    return store_or_compare(out, all, here, error);
 }
