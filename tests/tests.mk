@@ -412,8 +412,8 @@ portable: $(UNIT) $(BUILD)/krc $(PORTABLE_CORPORA:%=$(BUILD)/tests/fuzz/%)
 # ---- A fresh machine -----------------------------------------------------------------------------
 
 .PHONY: check-fresh
-check-fresh: ## run README.md's commands in new roots of Debian 12, 13 and testing; as root
-	@scripts/check-fresh
+check-fresh: ## run README.md's commands in new roots of Debian 12, 13 and testing; as root: RELEASES=trixie
+	@scripts/check-fresh $(RELEASES)
 
 .PHONY: check-static check-cmake
 check-static: static $(ARCHIVE) ## the static command in an empty root, also with a real broker; as root
@@ -428,10 +428,14 @@ include tests/slow.mk
 check-minimal: ## the unit tests of a build without ISA-L, libcurl and Kerberos, and with OpenSSL and PCRE2 linked
 	+@$(MAKE) --no-print-directory unit WITHOUT_ISAL=1 WITHOUT_CURL=1 WITHOUT_KERBEROS=1 LINK_OPENSSL=1 LINK_PCRE2=1 BUILD=build/plain
 
+# CI runs the other unit tests with the sanitizers.
+SLOW_WITH_ASAN := $(addprefix build/asan/tests/unit/,admin/migrate/test_random kafka/cluster/test_backoff)
+
 .PHONY: check-sanitized
-check-sanitized: ## unit, command and format tests, the simulation and real brokers, with ASan and UBSan
+check-sanitized: ## the command, formats, the simulation and real brokers, with ASan and UBSan
 	+@scripts/tally check-sanitized \
-	    $(patsubst %,"$(MAKE) --no-print-directory VARIANT=asan %",all unit command) \
+	    $(patsubst %,"$(MAKE) --no-print-directory VARIANT=asan %",all command) \
+	    "$(MAKE) --no-print-directory VARIANT=asan unit UNIT='$(SLOW_WITH_ASAN)'" \
 	    "$(MAKE) --no-print-directory check-formats WRITER=build/asan/krc" \
 	    "$(MAKE) --no-print-directory VARIANT=asan simulate SEEDS=200 FIRST_SEED=1001" \
 	    "$(MAKE) --no-print-directory VARIANT=asan check-brokers SCENARIOS='online secure offsets'"

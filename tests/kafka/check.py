@@ -3,10 +3,8 @@
 scenarios."""
 import glob
 import os
-import re
 import signal
 import sys
-from pathlib import Path
 
 from advice import check_advice
 from broker import check_broker
@@ -132,15 +130,8 @@ ON_REQUEST = ("versions", "mirror", "rolling", "cutover", "mature",
 DEFAULT = [name for name in SCENARIOS if name not in ON_REQUEST]
 
 
-def outside_ci():
-    """Returns the default scenarios that .ci/run does not name."""
-    lists = re.findall(r"make check-brokers SCENARIOS=(.*)", Path(".ci/run").read_text())
-    in_ci = re.findall(r"[a-z-]+", " ".join(lists))
-    return [name for name in DEFAULT if name not in in_ci]
-
-
 def main():
-    names = sys.argv[1:] or (outside_ci() if os.getenv("OUTSIDE_CI") else DEFAULT)
+    names = sys.argv[1:] or DEFAULT
     unknown = sorted({*names} - {*SCENARIOS})
     if unknown:
         sys.exit(f"no scenario {unknown[0]}; there are {', '.join(SCENARIOS)}")

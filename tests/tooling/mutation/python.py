@@ -2,6 +2,8 @@
 
     python.py [PREFIX...]    only the mutants whose names begin so, such as "_run.py _gather"
 
+With SAMPLE=N in the environment, only every Nth definition is mutated; SEED chooses which.
+
 pytest collects the tests once, and runs them to see which lines each one reaches.  For each mutant,
 a forked process then replaces one definition, and runs the tests that reach it until one fails.
 """
@@ -19,7 +21,7 @@ from pathlib import Path
 
 import pytest
 from python_mutants import definitions_in
-from run import read_explained
+from run import SEED, read_explained
 
 # These need no other process and no real clock, so each test takes milliseconds.
 JUDGES = "rules", "fence", "transaction", "steps", "placing", "bad_records", "proof"
@@ -52,6 +54,7 @@ FILES = {
     "_start.py": (),
     "_tables.py": (),
 }
+SAMPLE = int(os.getenv("SAMPLE") or 1)
 TEST_CPU_SECONDS = 0.5  # a test that needs this much more than it did is in an endless loop
 TEST_SECONDS = 15  # and one that takes this long is in a deadlock
 
@@ -144,7 +147,7 @@ class Judge:
     def results(self):
         for file, left_out in FILES.items():
             module = importlib.import_module(f"krc.sql.{Path(file).stem}")
-            for definition in definitions_in(Path(module.__file__)):
+            for definition in [*definitions_in(Path(module.__file__))][SEED % SAMPLE :: SAMPLE]:
                 mutants = [it for it in definition.mutants() if it.name.startswith(self.prefixes)]
                 if mutants and definition.name not in left_out:
                     yield from self.judge(module, definition, mutants)
@@ -164,7 +167,7 @@ class Judge:
 
 def report(results, prefixes):
     explained, n = read_explained(Path(__file__).with_suffix(".txt")), Counter()
-    unused = {name for name in explained if name.startswith(prefixes)}
+    unused = {name for name in explained if name.startswith(prefixes) and SAMPLE == 1}
     for name, is_killed in results:
         if is_killed:
             n["killed"] += 1

@@ -2,7 +2,8 @@
 
     run.py BUILD ROOM STEP FILE... TEST...
 
-A test is a unit test's source, or a script of the command.  STEP: only every so many mutants.
+A test is a unit test's source, or a script of the command.  STEP: only every so many mutants;
+SEED in the environment chooses which.
 With AGAIN in the environment, the mutants that the last run has killed are not tried.
 """
 import atexit
@@ -16,6 +17,7 @@ from collections import Counter, defaultdict, deque, namedtuple
 from pathlib import Path
 
 Test = namedtuple("Test", "cpu_ms program index")
+SEED = int(os.getenv("SEED") or 0)
 SANITIZER = ("symbolize=0:malloc_context_size=2:quarantine_size_mb=4:"
              "allocator_may_return_null=1:max_allocation_size_mb=1024")
 
@@ -106,7 +108,7 @@ def check_file(build, file, tests, explained, step):
     mutants = json.loads(Path(build, "mutated", f"{file}.json").read_text())
     record, killers = Path(build, "mutated", f"{file}.killed"), deque(maxlen=3)
     killed = json.loads(record.read_text()) if os.getenv("AGAIN") and record.exists() else []
-    for number, (line, change) in list(enumerate(mutants))[::step]:
+    for number, (line, change) in list(enumerate(mutants))[SEED % step::step]:
         name, reaching = f"{Path(file).name} {change}", tests[file, number]
         if name in killed:
             yield "killed"
