@@ -32,6 +32,8 @@ PATIENCE = 180  # seconds for anything that a server is to do
 PREFIX = "app-"  # the user "app" has a consumer's ACLs on the topics and groups that begin with it
 
 # Retention never runs by itself: a row deletes records at the moment that it chooses.
+# Sessions are long, so that a busy machine fences no broker.  The controller refuses a restarted
+# broker until its old session has expired, so that broker must try to register for even longer.
 SETTINGS = """\
 authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
 super.users=User:ANONYMOUS;User:operator
@@ -47,7 +49,8 @@ log.cleaner.backoff.ms=86400000
 log.index.size.max.bytes=4096
 log.segment.delete.delay.ms=1000
 transaction.max.timeout.ms=3600000
-broker.session.timeout.ms=120000
+broker.session.timeout.ms=60000
+initial.broker.registration.timeout.ms=600000
 num.network.threads=1
 num.io.threads=2
 """
