@@ -86,7 +86,7 @@ static void note_waiting(const struct krc_cluster_source *s)
              "partition %d: waiting up to %lld s for the open transaction at offset %lld, which "
              "hides records from before the end time",
              (int)s->fetch->index, (long long)(left_ms + 999) / 1000, (long long)s->end);
-    krc_note(queries->link, KRC_KIND_REMARK, s->fetch->topic->name, text);
+    krc_note(queries->link, KRC_KIND_OPEN_TRANSACTION, s->fetch->topic->name, text);
 }
 
 #define HIDDEN_RECORDS                                                                         \

@@ -128,7 +128,7 @@ static void note_waiting(const struct krc_stuck_search *s)
         "partition %d: waiting up to %lld s to see whether the open transaction at offset %lld "
         "ends",
         (int)s->query.partition, (long long)(left_ms + 999) / 1000, (long long)s->stable);
-    krc_note(s->queries->link, KRC_KIND_REMARK, s->query.topic->name, text);
+    krc_note(s->queries->link, KRC_KIND_OPEN_TRANSACTION, s->query.topic->name, text);
 }
 
 /* A run waits default.api.timeout.ms for its verdict, so the coordinators get only half of that. */

@@ -84,6 +84,24 @@ def test_an_old_transaction_that_ends_gets_no_warning(brokers):
     assert all(event.level < logging.WARNING for event in events)
 
 
+@pytest.mark.parametrize("has_end_time", [False, True])
+def test_the_wait_for_a_sound_transaction_is_no_warning(brokers, tmp_path, caplog, has_end_time):
+    """It is a backfill's transaction, whose age nothing shows."""
+
+    def commit_when_awaited(record):
+        if "waiting up to" in record.getMessage():
+            brokers.tell("mark t 0 7 1")
+        return True
+
+    brokers.tell("create t 1")
+    for producer in 7, 0:
+        produce(brokers, 1, producer)
+    until = datetime.now() if has_end_time else krc.NO_END
+    with caplog.at_level("INFO", "krc"), caplog.filtering(commit_when_awaited):
+        krc.replay({"bootstrap.servers": brokers.address}, "t", to=tmp_path / "out", until=until)
+    assert [record.levelname for record in caplog.records] == ["INFO"]
+
+
 @pytest.mark.parametrize("end", [("--until", 10), ("-e", "-c", 10)])
 def test_a_run_that_has_all_it_asked_for_gets_no_warning(brokers, end):
     assert command("read", *block(brokers), *end).stderr == ""
