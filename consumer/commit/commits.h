@@ -62,6 +62,13 @@ static inline bool krc_has_timed_commits(const krc *handle)
     return handle->commits.timer.is_running && handle->commits.timer.commit_ms != INT64_MAX;
 }
 
+/* Ends the timed commits if the consumer has entered a mode without them. */
+static inline void krc_commits_follow_mode(krc *handle)
+{
+    if (!krc_is_staging(handle) && !krc_commits_at(handle, KRC_AT_TIMER))
+        handle->commits.timer.commit_ms = INT64_MAX;
+}
+
 /* Makes the next poll store positions and partition counts, without waiting for a broker first. */
 static inline void krc_commits_expect_positions(krc *handle)
 {

@@ -14,7 +14,7 @@ enum krc_commit_mode krc_commit_mode_of(const krc *handle)
         return KRC_MODE_CONFLUENT;
     if (is_confluent || config->commits_manually || handle->is_of_tool)
         return config->auto_commit && !is_reader ? KRC_MODE_TIMED : KRC_MODE_MANUAL;
-    if (config->auto_commit)
+    if (config->auto_commit && !handle->reader.yields_to_producer)
         return has_producer ? KRC_MODE_MIXED : KRC_MODE_AUTOMATIC;
     if (has_producer)
         return KRC_MODE_TRANSACTIONAL;

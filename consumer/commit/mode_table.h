@@ -14,10 +14,10 @@
     X(READER, "reader",                                                                         \
       "It calls `krc_read` with `enable.auto.commit=false`, as a member or with "               \
       "`offset.store.file`.")                                                                   \
-    X(TRANSACTIONAL, "transactional", "It has called `krc_group_metadata`.")                    \
     X(AUTOMATIC, "automatic",                                                                   \
       "It calls `krc_read` with the defaults, or has `enable.auto.commit=true`.")               \
-    X(MIXED, "mixed", "It is automatic, and has called `krc_group_metadata`.")                  \
+    X(TRANSACTIONAL, "transactional", "It has called `krc_group_metadata`.")                    \
+    X(MIXED, "mixed", "It has `enable.auto.commit=true`, and has called `krc_group_metadata`.") \
     X(MANUAL, "manual",                                                                         \
       "It has `commit.manual=true`, or an attached database. Or it calls `krc_read` with "      \
       "`enable.auto.commit=false`, is no member, and has no offset store.")                     \
@@ -65,8 +65,8 @@
   T(STORE,         NOTHING, NOTHING, NOTHING, NOTHING, NOTHING, PLACE,   PLACE,   PLACE)      \
   T(MEMBER,        NOTHING, NOTHING, NOTHING, WORK,    WORK,    PLACE,   PLACE,   PASS)       \
   T(READER,        NOTHING, NOTHING, NOTHING, NOTHING, NOTHING, PLACE,   NOTHING, FIRST)      \
-  T(TRANSACTIONAL, NOTHING, NOTHING, NOTHING, NOTHING, NOTHING, PLACE,   NOTHING, FIRST)      \
   T(AUTOMATIC,     WORK,    WORK,    WORK,    WORK,    WORK,    PLACE,   PLACE,   PASS)       \
+  T(TRANSACTIONAL, NOTHING, NOTHING, NOTHING, NOTHING, NOTHING, PLACE,   NOTHING, FIRST)      \
   T(MIXED,         WORK,    WORK,    WORK,    WORK,    WORK,    PLACE,   NOTHING, FIRST)      \
   T(MANUAL,        NOTHING, NOTHING, NOTHING, NOTHING, NOTHING, NOTHING, NOTHING, NOTHING)    \
   T(TIMED,         WORK,    WORK,    WORK,    NOTHING, NOTHING, NOTHING, NOTHING, NOTHING)    \

@@ -147,6 +147,8 @@ int krc_group_metadata(krc *handle, struct krc_group_metadata *metadata, krc_err
     handle->member_id = strdup(member->member_id);
     if (handle->member_id == NULL)
         return krc_fail_nomem(error, strlen(member->member_id));
+    handle->reader.yields_to_producer = !krc_config_given(handle->config, "enable.auto.commit");
+    krc_commits_follow_mode(handle);
     const char *instance = member->settings.instance_id;
     *metadata = (struct krc_group_metadata){member->settings.group, handle->member_id,
                                             instance[0] != '\0' ? instance : NULL, member->epoch};

@@ -78,6 +78,9 @@ struct krc_record_reader {
     bool needs_flush;       /* a record has been finished since the last flush, or will be */
     /* Once finished records are known to be unsaved, nothing more is read or committed. */
     enum { KRC_NOTHING_UNSAVED, KRC_FLUSH_FAILED, KRC_ACKED_LATE } unsaved;
+    /* Only krc_read's default asks for automatic commits, and they would include records whose
+     * transaction may still be aborted. */
+    bool yields_to_producer;
     bool is_manual_by_file; /* only a properties file's enable.auto.commit=false prevents commits */
     bool is_commit_overdue; /* such a program has been reading for max.poll.interval.ms */
     bool needs_no_checks;   /* krc_read has begun, and the properties cannot lead to a refusal */
