@@ -147,8 +147,7 @@ void krc_wait_for_assigned(struct krc_wait *wait, const struct krc_assigned_part
                            int64_t until)
 {
     bool is_open = assigned->state == KRC_ASSIGNED_OPEN;
-    krc_wait_for_partition(wait, &assigned->place,
-                           is_open ? krc_cluster_source_of(assigned->tracker.source)->fetch : NULL,
+    krc_wait_for_partition(wait, &assigned->place, is_open ? assigned->tracker.source : NULL,
                            until);
 }
 

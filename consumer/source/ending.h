@@ -16,7 +16,6 @@
 #include "consumer/source/source.h"
 
 struct krc_cluster;
-struct krc_partition_fetch;
 struct krc_topic;
 
 /* The clock of krc_judge_wait. */
@@ -76,9 +75,9 @@ static inline void krc_restart_wait(struct krc_ending *end)
     end->clock = (struct krc_wait_clock){.timeout_ms = end->clock.timeout_ms};
 }
 
-/* Adds a partition that is neither finished nor paused.  `fetch` is NULL until it is opened. */
+/* Adds a partition that is neither finished nor paused.  `source` is NULL until it is opened. */
 void krc_wait_for_partition(struct krc_wait *wait, const struct krc_topic_partition *place,
-                            const struct krc_partition_fetch *fetch, int64_t until);
+                            struct krc_source *source, int64_t until);
 
 /*
  * Returns true if the run must give up: after default.api.timeout.ms if the cluster has never

@@ -1,6 +1,7 @@
 /* Decides when a run with an end has waited long enough for its cluster (consumer/source/ending.h). */
 #include <stdio.h>
 
+#include "consumer/source/cluster_source.h"
 #include "consumer/source/ending.h"
 #include "kafka/cluster/cluster.h"
 #include "kafka/cluster/fetch/session.h"
@@ -23,6 +24,12 @@ static bool is_caught_up(const struct krc_partition_fetch *r)
         return false;
     return !s->in_flight ||
            r->fetching->link->now_ms < s->sent_at_ms + s->wait_ms + KRC_CONN_PATIENCE_MS;
+}
+
+/* An open transaction hides records from before the end time, and window.wait.ms limits that wait. */
+static bool awaits_hidden_records(const struct krc_cluster_source *s)
+{
+    return s->unstable.search != NULL && s->fetch->fetching->link->now_ms < s->unstable.deadline_ms;
 }
 
 /* The application holds so many batches that nothing is fetched. */
@@ -55,14 +62,17 @@ static bool is_excused(const struct krc_cluster *cluster, const struct krc_wait 
 /* ---- The clock ------------------------------------------------------------------------------- */
 
 void krc_wait_for_partition(struct krc_wait *wait, const struct krc_topic_partition *place,
-                            const struct krc_partition_fetch *fetch, int64_t until)
+                            struct krc_source *source, int64_t until)
 {
     wait->first = wait->partitions++ == 0 ? place : wait->first;
     wait->is_endless |= until == KRC_NO_END;
-    if (fetch == NULL)
+    if (source == NULL)
         return;
+    const struct krc_cluster_source *s = krc_cluster_source_of(source);
+    const struct krc_partition_fetch *fetch = s->fetch;
     wait->offsets += (uint64_t)fetch->wanted + (uint64_t)krc_fetch_next_offset(fetch);
-    wait->awaits_producers |= until != KRC_PRESENT_END && is_caught_up(fetch);
+    wait->awaits_producers |=
+        until != KRC_PRESENT_END && (is_caught_up(fetch) || awaits_hidden_records(s));
 }
 
 /* The owner may have been busy or suspended since its last call, so no more than this counts. */

@@ -460,5 +460,11 @@ ROWS = [
         Run(INCOMPLETE, "a0:0-9", until=hour(20), properties=("window.wait.ms=1000",)),
         CommitTransaction(),
         Run(OK, "a0:0-19", until=hour(20))),
+
+    Row("transaction-outlasts-limit", "The wait for that transaction is no lack of progress.",
+        Only("command sqlite, command read", "each cell takes half a minute"),
+        Create(), Write("a0:0-9", hourly=True), Write("a0:10-11", hourly=True, then="stay open"),
+        Run(INCOMPLETE, "a0:0-9", until=hour(20), timeout=5, properties=("window.wait.ms=28000",),
+            says="transaction at offset 10 hides")),
 ]
 # fmt: on

@@ -60,7 +60,7 @@ void krc_job_judge_wait(struct krc_replay_job *job)
         /* A follower waits for a deleted topic until its end time. */
         if (!run->options->follow || !krc_writer_has_lost_topic(w) ||
             krc_now_ms() >= krc_until_time(run->options->follow_until))
-            krc_wait_for_partition(&wait, &w->place, krc_writer_fetch(w), w->until);
+            krc_wait_for_partition(&wait, &w->place, w->tracker.source, w->until);
     }
     if (krc_judge_wait(&job->ending, &wait))
         give_up(job, &wait);
