@@ -53,10 +53,11 @@ struct krc_logger {
 
 /* Limits on what a client reads, which no property can express.  A zeroed struct sets no limits. */
 struct krc_confinement {
-    const char *cluster_id; /* any other cluster is refused; NULL or "": any cluster */
+    const char *cluster_id; /* any other cluster is refused; NULL: none is; "": all but the first */
     /* Whether a group member subscribes to a topic.  It is called from any thread. */
     bool (*covers)(void *arg, const char *topic, bool is_internal);
     void *arg;
+    const char *advice; /* what to do if another cluster is refused */
 };
 
 struct krc_client;

@@ -17,6 +17,7 @@ static struct krc_cluster_settings settings_of(const krc_config *c)
         .rack = c->client_rack,
         .group = c->group_id,
         .only_cluster = c->confinement.cluster_id,
+        .only_cluster_advice = c->confinement.advice,
         .read_committed = !c->read_uncommitted,
         .auto_create_topics = c->auto_create_topics,
         .rebootstrap = c->rebootstrap,

@@ -21,7 +21,9 @@ struct krc_sasl_settings;
 struct krc_cluster_settings {
     enum krc_address_family address_family; /* for resolving host names */
     const char *client_id, *rack, *group;
-    const char *only_cluster; /* if not NULL or "", metadata with another cluster id is refused */
+    /* If not NULL, metadata with another cluster id is refused.  "" stands for the first id. */
+    const char *only_cluster;
+    const char *only_cluster_advice; /* the end of that error's message */
     bool read_committed;
     bool auto_create_topics;
     bool rebootstrap; /* metadata.recovery.strategy */

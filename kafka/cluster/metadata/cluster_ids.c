@@ -34,7 +34,9 @@ static bool advertises_stranger(const struct krc_cluster_ids *ids,
 static void adopt(struct krc_cluster_ids *ids, const struct krc_link *link, const char *id)
 {
     const char *only = link->settings.only_cluster;
-    bool is_unwanted = only != NULL && *only != '\0' && strcmp(only, id) != 0;
+    if (only != NULL)
+        snprintf(ids->wanted, sizeof ids->wanted, "%s", *only != '\0' ? only : ids->id);
+    bool is_unwanted = ids->wanted[0] != '\0' && strcmp(ids->wanted, id) != 0;
     memcpy(ids->id, id, sizeof ids->id);
     ids->state = is_unwanted ? KRC_IDS_UNWANTED : KRC_IDS_AGREE;
 }
@@ -76,10 +78,9 @@ int krc_cluster_ids_explain(const struct krc_cluster_ids *ids, const struct krc_
 {
     if (ids->state == KRC_IDS_UNWANTED)
         return krc_fail(error, KRC_E_MISMATCH,
-                        "the backup was started with cluster.id \"%s\", and the brokers now have "
-                        "\"%s\": if the cluster was lost, restore it first; then continue with "
-                        "--moved-cluster, after which new restore points describe this cluster",
-                        link->settings.only_cluster, ids->id);
+                        "the run was started with cluster.id \"%s\", and the brokers now have "
+                        "\"%s\": %s",
+                        ids->wanted, ids->id, link->settings.only_cluster_advice);
     int rc =
         krc_fail(error, KRC_E_MISMATCH,
                  "bootstrap.servers is cluster \"%s\", but its broker's address %s:%d leads to "

@@ -13,7 +13,8 @@
  *   the bootstrap server                                  result
  *   has the old id, and advertises the address            the client fails for good
  *   has the old id, and no longer advertises the address  the client continues
- *   has a new id                                          the client continues in the new cluster
+ *   has a new id                                          the client continues in the new cluster,
+ *                                                         unless it has settings.only_cluster
  *   does not respond                                      the client fails for good
  *
  * A broker that names no cluster is accepted.
@@ -30,7 +31,8 @@ struct krc_cluster_ids {
         KRC_IDS_DIFFER,   /* an address leads to another cluster */
         KRC_IDS_UNWANTED, /* the cluster is not settings.only_cluster */
     } state;
-    char id[64]; /* the cluster's id; "": unknown */
+    char id[64];     /* the cluster's id; "": unknown */
+    char wanted[64]; /* with settings.only_cluster, the id that it stands for */
     struct krc_node
         *informant; /* the bootstrap server that has named it; NULL: none has responded */
     /* The broker that has named another cluster. */

@@ -258,7 +258,10 @@ static int configure_backup(struct backup_run *run, krc_error *error)
                                               .renewed = &run->full_copies.begun};
     run->config->supervisor = &run->supervisor;
     run->config->policy = &krc_backup_policy;
-    run->config->confinement = (struct krc_confinement){run->cluster_id, covers_topic, run};
+    run->config->confinement = (struct krc_confinement){
+        run->cluster_id, covers_topic, run,
+        "if the cluster was lost, restore it first; then continue with --moved-cluster, after "
+        "which new restore points describe this cluster"};
     run->full_copies.every_ms = krc_option_number(run->options, KRC_OPTION_FULL_EVERY_MS);
     run->full_copies.before_ms = run->replay.follow ? INT64_MAX : krc_now_ms();
     run->replay.stop =

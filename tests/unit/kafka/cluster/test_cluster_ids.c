@@ -125,6 +125,19 @@ START_TEST(a_replaced_cluster_is_the_right_one)
 }
 END_TEST
 
+START_TEST(a_confined_client_stays_in_its_first_cluster)
+{
+    sim.settings.only_cluster = "";
+    read_from("t", 0, 0);
+    sim_run(1000);
+    ck_assert(!has_failed());
+    world.cluster_id = "successor";
+    krc_metadata_refresh(&sim.cluster.metadata);
+    sim_run(2000);
+    ck_assert_int_eq(sim.cluster.metadata.ids.state, KRC_IDS_UNWANTED);
+}
+END_TEST
+
 int main(void)
 {
     TCase *tc = begin_tests("cluster ids", begin, close_readers);
@@ -134,5 +147,6 @@ int main(void)
     tcase_add_test(tc, an_outdated_address_is_no_error);
     tcase_add_test(tc, without_the_bootstrap_server_a_stranger_stays_one);
     tcase_add_test(tc, a_replaced_cluster_is_the_right_one);
+    tcase_add_test(tc, a_confined_client_stays_in_its_first_cluster);
     return end_tests("cluster ids", tc);
 }
