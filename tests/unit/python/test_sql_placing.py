@@ -10,6 +10,7 @@ from sql_stage import A, B, Connection, Stage, U, error_in, of_kind
 import krc
 from krc import Kind, errors
 from krc.sql._deletions import is_subscribed
+from krc.sql._group import Group
 from krc.sql._marks import Identity
 from krc.sql._source import Source
 
@@ -33,6 +34,16 @@ def test_the_policy_chooses_only_the_first_start(stage, policy, later):
     assert (properties["auto.offset.reset"], properties["commit.manual"]) == (later, True)
     assert "default.api.timeout.ms" not in properties  # it says when the run gives up
     assert stage.reader.timeout_ms == 5000
+
+
+def test_a_timeout_that_the_program_has_set_holds_for_its_calls(stage):
+    stage.properties["default.api.timeout.ms"] = 70000
+    assert not hasattr(stage.open().reader, "timeout_ms")
+
+
+def test_a_scout_commits_nothing(stage):
+    with Source(stage.properties, None, None).scout() as scout:
+        assert scout.properties["commit.manual"] is True
 
 
 def test_nothing_but_the_rows_of_one_group_may_keep_offsets(stage):
@@ -173,6 +184,31 @@ def test_a_start_that_waits_is_tried_again_only_at_a_review(stage):
     assert stage.run(None, None, stage.later).count("scout's poll") == 3
 
 
+@pytest.mark.parametrize(("until", "attempts"), [(krc.NO_END, 3), (krc.PRESENT_END, 1)])
+def test_a_job_leaves_its_time_to_polls_while_a_start_waits(stage, until, attempts):
+    """Only polls count the time after which the job gives up."""
+    stage.leaderless.add(B)
+    stage.service = krc.sql.Consumer(stage.properties, lambda: Connection(stage))
+    stage.service.subscribe("t", until=until)
+    assert stage.run(stage.later).count("scout's poll") == attempts
+
+
+def test_a_job_whose_polls_have_ended_tries_a_start_again_at_once(stage):
+    stage.leaderless.add(B)
+    stage.at("sleep", stage.leaderless.clear)
+    stage.service = krc.sql.Consumer(stage.properties, lambda: Connection(stage))
+    stage.service.subscribe("t", until=krc.PRESENT_END)
+    assert stage.run().rows() == stage.ends and stage.sleeps == [0.1]
+
+
+def test_a_job_that_has_given_up_does_not_wait_for_a_start(stage):
+    stage.leaderless.add(B)
+    stage.at("poll", None, of_kind(errors.IncompleteError("no leader"), Kind.END_INCOMPLETE))
+    with pytest.raises(errors.IncompleteError, match="no leader"):
+        stage.open("subscribe").run()
+    assert len(stage.sleeps) <= 1 and not stage.rows()
+
+
 def test_a_start_that_waits_does_not_get_the_rows_of_another_topic(stage):
     stage.create("u", 2)
     stage.leaderless.add(B)
@@ -190,6 +226,41 @@ def test_a_start_that_has_been_revoked_waits_no_longer_and_is_chosen_anew(stage)
     stage.leaderless.add(B)
     stage.run(lambda: announce("REVOKED"), stage.later, lambda: announce("ASSIGNED"))
     assert stage.rows() == stage.ends and not stage.saved()
+
+
+# ---- A group that does not respond
+
+
+def requests_at(stage, group, *times):
+    """Asks the group at these times, and returns those at which a request was sent."""
+    sent = []
+    for stage.now in times:
+        before = stage.count("committed")
+        with contextlib.suppress(errors.TimedOutError):
+            group.offsets([A])
+        sent += [stage.now] * (stage.count("committed") - before)
+    return sent
+
+
+@pytest.mark.parametrize(("has_end", "sent"), [(True, [0, 2, 63]), (False, [0, 2, 4, 61, 63])])
+def test_a_job_pauses_its_requests_after_the_second_failure(stage, has_end, sent):
+    stage.at("committed", *[errors.TimedOutError()] * 9)
+    assert requests_at(stage, Group(stage.open().reader, has_end), 0, 0.5, 2, 4, 61, 63) == sent
+
+
+def test_only_failures_in_a_row_pause_the_requests(stage):
+    stage.at("committed", errors.TimedOutError(), None, errors.TimedOutError())
+    assert requests_at(stage, Group(stage.open().reader, True), 0, 2, 4, 6) == [0, 2, 4, 6]
+
+
+@pytest.mark.parametrize(
+    ("failures", "is_last", "is_copied"),
+    [([0], True, False), ([0, 2], True, True), ([0, 2], False, False), ([], True, True)],
+)
+def test_the_last_copy_ends_only_a_long_pause(stage, failures, is_last, is_copied):
+    stage.at("committed", *[errors.TimedOutError()] * len(failures))
+    requests_at(stage, group := Group(stage.open().reader, True), *failures)
+    assert group.copy({}, is_last) == is_copied
 
 
 # ---- A group that is ahead
