@@ -12,13 +12,14 @@ UNSAMPLED := 'check-s3 ONLY=-mone_broker' 'check-s3 ONLY=-mthree_brokers' check-
              $(SLOW_SCENARIOS:%='check-brokers SCENARIOS=%') check-upgrade-lakehouse check-debezium \
              check-reproducible check-static check-cmake check-newest model-full check-editions \
              check-site check-old-sqlite check-pydantic check-prometheus
-EXHAUSTIVE_PARTS := soak coverage check-fresh mutants check-minimal $(MACHINES:%='check-arch MACHINES=%') \
-                    $(UNSAMPLED)
+EXHAUSTIVE_PARTS := soak coverage check-fresh mutants mutants-sql check-minimal \
+                    $(MACHINES:%='check-arch MACHINES=%') $(UNSAMPLED)
 
 # $(call one_of,WORDS) chooses a word by the seed.
 SLOW_SEED = $(or $(SEED),$(shell date +%Y%j))
 one_of    = $(word $(shell expr $(SLOW_SEED) % $(words $1) + 1),$1)
-SAMPLED_PARTS = 'soak SEED=$(SLOW_SEED) SAMPLE=4 MINUTES=5' 'mutants SEED=$(SLOW_SEED) SAMPLE=5' \
+SAMPLED_PARTS = 'soak SEED=$(SLOW_SEED) SAMPLE=4 MINUTES=5' \
+                $(patsubst %,'% SEED=$(SLOW_SEED) SAMPLE=5',mutants mutants-sql) \
                 'check-arch MACHINES=$(call one_of,$(MACHINES)) PART=quick' 'check-minimal PART=quick' \
                 'check-fresh RELEASES=$(call one_of,forky trixie bookworm) PARTS="demo check packages installed image"' \
                 $(UNSAMPLED)

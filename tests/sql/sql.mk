@@ -41,7 +41,6 @@ check-brokers: $(if $(filter sql,$(or $(SCENARIOS),sql)),$(SAVERS) $(GUIDES_SAVE
 check-brokers: $(if $(filter sql,$(or $(SCENARIOS),sql)),wheel $(DRIVERS)/installed $(MYSQLD) $(BUILD)/examples/member_postgres)
 
 .PHONY: mutants-sql
-mutants: $(if $(MODULE)$(FILE)$(filter mutants,$(VARIANT)),,mutants-sql)
-mutants-sql: $(BUILD)/python/krc/_lists.abi3.so $(TEST_TOOLS)/installed ## only the mutants of krc.sql
+mutants-sql: $(BUILD)/python/krc/_lists.abi3.so $(TEST_TOOLS)/installed ## the same for the Python of krc.sql
 	@PYTHONPATH=$(BUILD)/python PYTHONPYCACHEPREFIX=$(abspath $(BUILD))/pycache PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 \
 	    $(TEST_TOOLS)/bin/python tests/tooling/mutation/python.py
