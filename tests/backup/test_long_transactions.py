@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from scene import Scene, finish, krc
+from scene import Scene, finish, krc, start
 
 A0, MINUTE_MS = ("a", 0), 60_000
 TIMEOUTS = pytest.mark.parametrize(("timeout_minutes", "status"), [(60, 0), (15, 3)])
@@ -43,3 +43,15 @@ def test_a_following_backup(s: Scene, status: int) -> None:
         s.check_restore()
     follower.terminate()
     assert finish(follower).returncode == status
+
+
+@pytest.mark.parametrize("timeout_minutes", [60])
+def test_a_single_backup_waits_if_its_point_cannot_carry_the_records(s: Scene) -> None:
+    for _ in range(9):
+        s.cluster.produce(A0, padding=1_000_000)
+    backup = start(*s.backup_words())
+    s.callback(backup.kill)
+    assert any("waiting for the open transaction at offset 2" in line for line in backup.stderr)
+    s.cluster.end_transaction(7)
+    assert finish(backup).returncode == 0
+    s.check_restore()

@@ -86,8 +86,8 @@ size_t krc_recorder_topic_changes(const struct krc_recorder *recorder);
  * does. */
 int krc_recorder_read_journals(struct krc_recorder *recorder, krc_error *error) KRC_MUST_USE;
 
-/* Waits a few seconds until a replay can read all records of the newest point.  KRC_E_BUSY: some are
- * still behind an open transaction. */
+/* Waits until a replay can read all records of the newest point: for a few seconds, or in the last round
+ * of a backup for as long as a young transaction hides some.  KRC_E_BUSY: they are still hidden. */
 int krc_recorder_await_stable(struct krc_recorder *recorder, krc_error *error) KRC_MUST_USE;
 
 enum krc_point_outcome {

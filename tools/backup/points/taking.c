@@ -1,6 +1,8 @@
 /*
  * Takes a point of the partitions that the replay covers, and lets it wait for their records.
  */
+#include "admin/handle.h"
+#include "admin/txn_verdicts.h"
 #include "backup/points/log_facts.h"
 #include "backup/points/waiting.h"
 #include "base/bytes.h"
@@ -11,6 +13,7 @@
 enum {
     WAITING_ROWS_MAX = 600000, /* logs and offsets */
     STABLE_MS = 5000,
+    JUDGE_EVERY_MS = 60 * 1000,
     TAKINGS_MAX = 3,
     PURGES_MAX = 10,
 };
@@ -257,6 +260,9 @@ size_t krc_recorder_topic_changes(const struct krc_recorder *r)
     return r->known_topics.changes;
 }
 
+/* ---- Open transactions in a single run ------------------------------------------------------- */
+
+/* KRC_E_BUSY: a transaction hides records of the point.  The error's place is its first offset. */
 static int check_stable(struct krc_recorder *r, const struct krc_saved_point *point,
                         krc_error *error)
 {
@@ -264,24 +270,62 @@ static int check_stable(struct krc_recorder *r, const struct krc_saved_point *po
     krc *handle;
     KRC_TRY(krc_recorder_open_cluster(r, &handle, error));
     KRC_TRY(krc_point_ask_logs(handle, point, KRC_LAST_STABLE_OFFSET, &stable, error));
-    for (size_t i = 0; i < point->log_count; i++)
-        if (!point->logs[i].is_unseen && stable[i].offset < krc_log_needed_until(&point->logs[i]))
-            return krc_fail(
-                error, KRC_E_BUSY,
-                "no new restore point: it needs records of %s-%d that are behind the open "
-                "transaction at offset %lld; back up again when that has ended (see krc txns)",
-                stable[i].topic, (int)stable[i].partition, (long long)stable[i].offset);
+    for (size_t i = 0; i < point->log_count; i++) {
+        if (point->logs[i].is_unseen || stable[i].offset >= krc_log_needed_until(&point->logs[i]))
+            continue;
+        (void)krc_fail(
+            error, KRC_E_BUSY,
+            "no new restore point: it needs records of %s-%d that are behind the open "
+            "transaction at offset %lld; back up again when that has ended (see krc txns)",
+            stable[i].topic, (int)stable[i].partition, (long long)stable[i].offset);
+        krc_error_at(error, stable[i].topic, stable[i].partition, stable[i].offset, -1);
+        return KRC_E_BUSY;
+    }
     return KRC_OK;
 }
 
+static int watch_stable(struct krc_recorder *r, const struct krc_saved_point *point,
+                        int64_t patience_ms, krc_error *error)
+{
+    int64_t deadline_ms = krc_loop_now_ms() + patience_ms;
+    int rc;
+    while ((rc = check_stable(r, point, error)) == KRC_E_BUSY && krc_loop_now_ms() < deadline_ms)
+        krc_loop_wait(krc_admin_source(r->admin)->client->loop,
+                      krc_loop_now_ms() + patience_ms / 100);
+    return rc;
+}
+
+/* `blocked` is the error of check_stable.  A transaction without a verdict does not count as young. */
+static bool is_blocker_young(struct krc_recorder *r, const krc_error *blocked)
+{
+    struct krc_client *client = krc_admin_source(r->admin)->client;
+    struct krc_topic *topic =
+        krc_topic_with_partition(&client->cluster.metadata, blocked->topic, blocked->partition);
+    krc_error ignored; /* the replay meets the same failure */
+    if (topic == NULL)
+        return false;
+    struct krc_stuck_search search =
+        krc_search_for_tool(client, topic, blocked->partition, blocked->offset);
+    search.deadline_ms = krc_loop_now_ms(); /* the earlier rounds have waited for it to end */
+    return krc_judge_transactions(client, &search, 1, &ignored) >= 0 &&
+           search.step == KRC_STUCK_HARMLESS;
+}
+
+/* Only a backup's last round waits for long, because the earlier ones have saved all other records. */
 int krc_recorder_await_stable(struct krc_recorder *r, krc_error *error)
 {
-    int64_t deadline_ms = krc_loop_now_ms() + STABLE_MS;
-    int rc = KRC_OK;
-    while (r->count > 0 &&
-           (rc = check_stable(r, &r->waiting[r->count - 1].point, error)) == KRC_E_BUSY &&
-           krc_loop_now_ms() < deadline_ms)
-        krc_loop_wait(krc_admin_source(r->admin)->client->loop,
-                      krc_loop_now_ms() + STABLE_MS / 100);
+    if (r->count == 0)
+        return KRC_OK;
+    const struct krc_saved_point *point = &r->waiting[r->count - 1].point;
+    bool may_wait = r->means.narrows && !r->options.may_retake && point->reason[0] == '\0';
+    int rc = watch_stable(r, point, STABLE_MS, error);
+    for (int waits = 0; rc == KRC_E_BUSY && may_wait && is_blocker_young(r, error); waits++) {
+        if (waits == 0)
+            krc_admin_report(r->config, KRC_FOUND_NOTE, KRC_IN_TOPIC(error->topic),
+                             "waiting for the open transaction at offset %lld of %s-%d to end, "
+                             "because the restore point needs the records behind it",
+                             (long long)error->offset, error->topic, (int)error->partition);
+        rc = watch_stable(r, point, JUDGE_EVERY_MS, error);
+    }
     return rc;
 }
