@@ -145,8 +145,10 @@ static int take_record(struct reading *r, const struct krc_batch_info *info,
                        struct krc_record *record, krc_error *error)
 {
     int is_selected = r->selects ? krc_text_select(r->out, info, record, error) : 1;
-    if (is_selected < 0)
-        return stop_before_record(r, error);
+    if (is_selected < 0) {
+        r->is_misused = is_selected == KRC_E_INVALID;
+        return r->is_misused ? is_selected : stop_before_record(r, error);
+    }
     if (is_selected && !r->options->latest_per_key)
         return print_record(r, info, record, error);
     struct read_tally *tally = &r->tallies[r->at];

@@ -34,9 +34,9 @@ const struct cmd_flag cmd_filter_flags[] = {
      "select records whose value contains these bytes, before any decoding; repeat it to accept "
      "any of several texts",
      .set = add_term},
-    {0, "where", "PATH=TEXT",
-     "select records whose field, such as value.user.id, equals the text, or with != does not; "
-     "repeat it to require several conditions",
+    {0, "where", "CONDITION",
+     "select records by a field, as in value.user.id=7, with one of = != < <= > >= or ~ for a "
+     "pattern; repeat it to require several conditions, or to accept several values of one path",
      .set = add_term},
     {0},
 };
@@ -99,8 +99,10 @@ static const char *cure_for_term(const char *term)
         {"header=*:*", "--header takes NAME=VALUE"},
         {"key=*[*?^$]*", "--key takes a whole key, not a pattern; pipe krc read -K ' ' into grep"},
         {"key=*[,|]*", "--key takes one key; repeat it for several"},
-        {"where=*%3D%22*%22", "--where takes a text without quotes"},
-        {"where=*%3D*[*|,]*", "--where takes one whole text, not a pattern or a list"},
+        {"where=*~*", NULL},
+        {"where=*%3D[<>]*", "--where compares with <= and >=, not with =< or =>"},
+        {"where=*%3D*[*|,]*", "--where PATH=TEXT takes one whole text; repeat it for several, or "
+                              "use PATH~PATTERN"},
         {"grep=*[*|^]*", no_regex},
         {"grep=*$", no_regex},
         {"grep=*[[]?-?]*", no_regex},

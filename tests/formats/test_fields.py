@@ -191,7 +191,7 @@ def test_protobuf(topic):
 def test_json_with_a_schema(topic):
     write = topic.json({"properties": {"id": {"type": "integer"}}})
     topic.write([write({"id": 1}), write({"id": 2}), enveloped(id=({"type": "int64"}, 2))])
-    assert offsets(topic.logs, "--where=value.id=2", *topic.decode) == [1]
+    assert offsets(topic.logs, "--where=value.id=2", *topic.decode) == [1, 2]
     topic.replay("--portable", "--where=value.id=2")
     query = f"SELECT \"offset\" FROM '{topic.out}/**/*.parquet' ORDER BY 1"
     assert connect().sql(query).fetchall() == [(1,), (2,)]
@@ -273,7 +273,12 @@ def test_a_misspelt_path(tmp_path):
     [
         "id=1",
         "value.a",
-        "value.a>=1",
+        "value.a<>1",
+        "value.a > 1",
+        "value.a!~1",
+        "value.a~(",
+        "offset=first",
+        "timestamp>yesterday",
         "value.a==1",
         "value.[=1",
         "value[-1]=1",
@@ -289,7 +294,8 @@ def test_invalid_conditions(mixed, tmp_path, text):
 
 
 def test_invalid_columns(mixed):
-    for paths in "", "value.a,", "value.a=1", "id", ",".join(f"value[{i}]" for i in range(65)):
+    too_many = ",".join(f"value[{i}]" for i in range(65))
+    for paths in "", "value.a,", "value.a=1", "id", "value.a[]", too_many:
         assert not krc("read", "-d", mixed, "--csv", "--columns", paths, status=2).stdout
     assert b"needs --csv" in krc("read", "-d", mixed, "--columns=key", status=2).stderr
 

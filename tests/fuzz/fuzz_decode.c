@@ -8,6 +8,7 @@
 #include "base/calendar.h"
 #include "base/json.h"
 #include "output/decode/field_finder.h"
+#include "output/decode/field_time.h"
 #include "output/encoders/json.h"
 #include "base/http.h"
 #include "tests/fuzz/fuzz.h"
@@ -72,8 +73,10 @@ static void find_fields(struct krc_field_decoder *decoder, const struct krc_topi
         krc_finder_move(&finder, place, record);
         for (int k = 0;
              k < paths.count && fuzz_succeeded(krc_finder_find(&finder, k, &error), &error); k++)
-            must(reads_times ? finder.hits[k].time_ms / 86400000 <= KRC_LAST_DAY
-                             : krc_finder_text(&finder, k, &text, NULL) >= 0);
+            if (!reads_times)
+                must(krc_finder_text(&finder, k, &text, &error) >= 0);
+            else if (krc_finder_field(&finder, k)->state == KRC_FIELD_HAS_VALUE)
+                must(krc_time_of_field(krc_finder_field(&finder, k)) / 86400000 <= KRC_LAST_DAY);
         krc_finder_close(&finder);
         krc_paths_free(&paths);
     }

@@ -22,15 +22,13 @@ int krc_csv_columns_begin(struct krc_csv_columns *c, struct krc_paths *paths, co
 
 /* Readers skip an empty line, so a row of one missing field has an empty text. */
 int krc_csv_columns_add_row(struct krc_csv_columns *c, struct krc_field_finder *finder,
-                            const char *time, struct krc_buffer *out, krc_error *error)
+                            struct krc_buffer *out, krc_error *error)
 {
     int changes = 0;
     for (int i = 0; i < c->count; i++) {
         struct krc_bytes text;
         krc_sightings_add(&c->sightings, finder, c->paths[i]);
         KRC_TRY(krc_finder_text(finder, c->paths[i], &text, error));
-        if (finder->paths->list[c->paths[i]].root == KRC_PATH_TIMESTAMP && time != NULL)
-            text = krc_bytes_of(time);
         int change =
             add_cell(out, i, c->count == 1 && text.data == NULL ? krc_bytes_of("") : text, error);
         KRC_TRY(change);

@@ -16,10 +16,9 @@ struct krc_csv_columns {
 int krc_csv_columns_begin(struct krc_csv_columns *columns, struct krc_paths *paths,
                           const char *list, struct krc_buffer *out, krc_error *error) KRC_MUST_USE;
 
-/* Appends the row of the finder's record, whose fields are found.  `time` is its timestamp as text, or NULL.  Returns the
+/* Appends the row of the finder's record, whose fields are found.  Returns the
  * krc_csv_changes of the cells, combined. */
 int krc_csv_columns_add_row(struct krc_csv_columns *columns, struct krc_field_finder *finder,
-                            const char *time, struct krc_buffer *out,
-                            krc_error *error) KRC_MUST_USE;
+                            struct krc_buffer *out, krc_error *error) KRC_MUST_USE;
 
 #endif

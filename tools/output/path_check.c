@@ -1,12 +1,16 @@
 /*
- * Refuses a new output if its paths lead nowhere, because the output would remember them.
+ * Refuses a new output if its paths lead nowhere, or if no schema allows the text of a condition, because
+ * the output would remember them.  A consumer gets the check of the texts.
  *
  * It reads with a consumer and a decoder of its own, until it has seen the fields, which is usually at
  * the first record.  What it cannot read proves nothing: the replay will report why.
  */
+#include "output/path_check.h"
+
 #include <krc-bindings.h>
 
 #include "base/vec.h"
+#include "consumer/handle.h"
 #include "output/decode/sightings.h"
 #include "output/read_ahead.h"
 #include "output/time_field.h"
@@ -17,7 +21,9 @@
 enum { NEWEST_OFFSETS = 100 };
 
 struct path_check {
-    const struct krc_output *out;
+    const krc_config *config;          /* has the filter, and the types to decode */
+    const krc_replay_options *options; /* has the partitions, or else the topics */
+    const struct krc_output *out;      /* NULL: the check is for a consumer */
     struct krc_scan scan;
     struct krc_topic_set topics;   /* of a run that lists no partitions */
     struct krc_offset_query *logs; /* the start and the end of each partition */
@@ -27,6 +33,7 @@ struct path_check {
     struct krc_field_finder finder;
     int64_t bytes_left;
     struct krc_sightings times;
+    bool follows_doubts; /* the scan is only for the texts of conditions */
     bool has_decoder_failed;
 };
 
@@ -43,8 +50,10 @@ static int examine(struct path_check *c, krc_error *error)
     const struct krc_paths *paths = c->finder.paths;
     const struct krc_record *record = c->finder.record;
     if (!paths->reads_times) {
+        struct krc_condition_check *texts = krc_selection_text_check(c->selection);
         KRC_TRY(krc_selection_survey(c->selection, &c->finder, error));
-        return krc_selection_is_proven(c->selection);
+        KRC_TRY(krc_condition_check_record(texts, &c->finder, error));
+        return c->follows_doubts ? texts->doubts == 0 : krc_selection_is_proven(c->selection);
     }
     int is_selected =
         krc_select_record(c->selection, c->decoder, c->finder.place, record, true, error);
@@ -88,7 +97,7 @@ static int add_log(struct path_check *c, const char *topic, int32_t partition, k
 /* A member has only the names and patterns of its topics. */
 static int load_topics(struct path_check *c, krc_error *error)
 {
-    const krc_replay_options *o = &c->out->options;
+    const krc_replay_options *o = c->options;
     size_t names = o->partition_count > 0 ? o->partition_count : o->topic_count, count = 0;
     KRC_AUTO_PTR(free) const char **topics = calloc(names + 1, sizeof *topics);
     if (topics == NULL)
@@ -107,7 +116,7 @@ static int load_topics(struct path_check *c, krc_error *error)
 
 static int list_logs(struct path_check *c, krc_error *error)
 {
-    const krc_replay_options *o = &c->out->options;
+    const krc_replay_options *o = c->options;
     struct krc_partition p;
     KRC_TRY(load_topics(c, error));
     for (size_t i = 0; i < o->partition_count; i++)
@@ -116,8 +125,7 @@ static int list_logs(struct path_check *c, krc_error *error)
         KRC_TRY(krc_topic_set_add_whole(&c->topics, o->topics, o->topic_count, error));
     for (size_t i = 0; o->partition_count == 0 && krc_source_partition(c->scan.handle, i, &p);
          i++) {
-        int rc =
-            krc_topic_set_reads(&c->topics, &p, c->out->config->exclude_internal_topics, error);
+        int rc = krc_topic_set_reads(&c->topics, &p, c->config->exclude_internal_topics, error);
         KRC_TRY(rc == 1 ? add_log(c, p.topic, p.partition, error) : rc);
     }
     return c->count > 0 ? krc_list_offsets(c->scan.handle, c->logs, c->count, error) : KRC_OK;
@@ -125,7 +133,7 @@ static int list_logs(struct path_check *c, krc_error *error)
 
 static int read_logs(struct path_check *c, bool are_newest, krc_error *error)
 {
-    const krc_replay_options *o = &c->out->options;
+    const krc_replay_options *o = c->options;
     krc_scan_clear(&c->scan);
     for (size_t i = 0; i < c->count; i += 2) {
         const struct krc_offset_query *start = &c->logs[i], *end = start + 1;
@@ -160,46 +168,121 @@ static int check_time_field(struct path_check *c, krc_error *error)
 }
 
 /* A condition may be about a rare field, so all records count. */
-static int check_selection(struct path_check *c, krc_error *error)
+static int look_for_paths(struct path_check *c, krc_error *error)
+{
+    KRC_TRY(read_logs(c, false, error));
+    return krc_selection_is_proven(c->selection) ? KRC_OK : read_logs(c, true, error);
+}
+
+/* The cheaper ways to settle a doubt come first.  Only the records know the schemas of envelopes, and
+ * those of a subject that the registry does not list. */
+static int follow_doubts(struct path_check *c, krc_error *error)
+{
+    struct krc_condition_check *texts = krc_selection_text_check(c->selection);
+    c->follows_doubts = true;
+    for (size_t i = 0; i < c->count; i += 2)
+        if (i == 0 || strcmp(c->logs[i].topic, c->logs[i - 2].topic) != 0)
+            KRC_TRY(krc_condition_check_versions(texts, c->decoder, c->logs[i].topic, error));
+    if (texts->doubts > 0)
+        KRC_TRY(read_logs(c, true, error));
+    if (texts->doubts > 0)
+        KRC_TRY(read_logs(c, false, error));
+    return krc_condition_check_refuse(texts, error);
+}
+
+/* `doubted` has the record that has raised a consumer's doubt.  It is NULL for an output. */
+static int check_selection(struct path_check *c, const struct krc_field_finder *doubted,
+                           krc_error *error)
 {
     krc_finder_open(&c->finder, krc_selection_paths(c->selection), c->decoder);
     c->bytes_left = INT64_MAX;
-    int rc = read_logs(c, false, error);
-    if (rc >= 0 && !krc_selection_is_proven(c->selection))
-        rc = read_logs(c, true, error);
+    if (doubted != NULL)
+        krc_finder_move(&c->finder, doubted->place, doubted->record);
+    int rc = doubted != NULL ? examine(c, error) : look_for_paths(c, error);
+    if (rc >= 0 && doubted == NULL && !krc_selection_is_proven(c->selection))
+        rc = krc_selection_check(c->selection, error);
+    if (rc >= 0)
+        rc = follow_doubts(c, error);
     krc_finder_close(&c->finder);
-    return rc < 0 ? rc : krc_selection_check(c->selection, error);
+    return rc;
 }
 
-static int check(struct path_check *c, krc_error *error)
+static int open_check(struct path_check *c, const krc_config *source, krc_error *error)
 {
     static const struct krc_scan_ops ops = {.batch = examine_batch};
-    const struct krc_field_decoder_owner owner = {c->out->config, .note = ignore_note};
+    const struct krc_field_decoder_owner owner = {c->config, .note = ignore_note};
     c->scan = (struct krc_scan){.ops = &ops, .arg = c};
     KRC_TRY(krc_field_decoder_open(&c->decoder, &owner, error));
     KRC_TRY(krc_field_decoder_use_store(c->decoder, NULL, error));
-    KRC_TRY(krc_open_own_consumer(&c->scan.handle, c->out->config, error));
+    KRC_TRY(krc_open_own_consumer(&c->scan.handle, source, error));
     KRC_TRY(list_logs(c, error));
-    KRC_TRY(krc_selection_new(&c->selection, &owner, c->decoder, error));
+    return krc_selection_new(&c->selection, &owner, c->decoder, error);
+}
+
+static void close_check(struct path_check *c)
+{
+    krc_scan_clear(&c->scan);
+    krc_close(c->scan.handle);
+    krc_selection_free(c->selection);
+    krc_field_decoder_close(c->decoder);
+    krc_topic_set_free(&c->topics);
+    free(c->logs);
+}
+
+static bool is_verdict_or_fatal(const struct path_check *c, int rc)
+{
+    return (rc == KRC_E_INVALID && c->count > 0) || rc == KRC_E_NOMEM || rc == KRC_E_INTERRUPTED;
+}
+
+static int check_output(struct path_check *c, krc_error *error)
+{
+    KRC_TRY(open_check(c, c->config, error));
     if (!krc_selection_is_proven(c->selection))
-        KRC_TRY(check_selection(c, error));
+        KRC_TRY(check_selection(c, NULL, error));
     return c->out->time_field != NULL ? check_time_field(c, error) : KRC_OK;
 }
 
 int krc_output_check_paths(const struct krc_output *out, krc_error *error)
 {
-    struct path_check c = {.out = out};
+    KRC_AUTO(close_check) struct path_check c = {out->config, &out->options, .out = out};
     krc_error why;
+    KRC_TRY(krc_selection_check_wording(out->selection, error));
     if (out->time_field == NULL && krc_selection_is_proven(out->selection))
         return KRC_OK;
-    int rc = check(&c, &why);
-    krc_scan_clear(&c.scan);
-    krc_close(c.scan.handle);
-    krc_selection_free(c.selection);
-    krc_field_decoder_close(c.decoder);
-    krc_topic_set_free(&c.topics);
-    free(c.logs);
-    bool matters = (rc == KRC_E_INVALID && c.count > 0) || rc == KRC_E_NOMEM ||
-                   rc == KRC_E_INTERRUPTED || (c.has_decoder_failed && !out->options.follow);
+    int rc = check_output(&c, &why);
+    bool matters = is_verdict_or_fatal(&c, rc) || (c.has_decoder_failed && !out->options.follow);
     return matters ? krc_return(rc, &why, error) : KRC_OK;
+}
+
+static int check_consumer(const krc *consumer, const krc_config *config,
+                          const struct krc_field_finder *doubted, krc_error *error)
+{
+    KRC_AUTO_PTR(free) struct krc_replay_partition *partitions = NULL;
+    krc_replay_options options = {0};
+    for (const struct krc_assigned_partition *a = consumer->assigned; a != NULL; a = a->next) {
+        KRC_TRY(KRC_GROW(partitions, options.partition_count, error));
+        partitions[options.partition_count++] = (struct krc_replay_partition){
+            a->place.topic, a->place.partition, .start = a->tracker.offsets.account.from};
+    }
+    options.partitions = partitions;
+    KRC_AUTO(close_check) struct path_check c = {config, .options = &options};
+    krc_error why;
+    int rc = open_check(&c, consumer->config, &why);
+    if (rc >= 0)
+        rc = check_selection(&c, doubted, &why);
+    return is_verdict_or_fatal(&c, rc) ? krc_return(rc, &why, error) : KRC_OK;
+}
+
+int krc_check_texts_of_consumer(struct krc_selection *selection, struct krc_field_finder *finder,
+                                const krc *consumer, krc_error *error)
+{
+    struct krc_condition_check *texts = krc_selection_text_check(selection);
+    if (texts->unsettled == 0)
+        return KRC_OK;
+    KRC_TRY(krc_condition_check_record(texts, finder, error));
+    if (texts->doubts == 0)
+        return KRC_OK;
+    KRC_TRY(check_consumer(consumer, krc_selection_config(selection), finder, error));
+    krc_condition_check_close(texts);
+    return KRC_OK;
 }

@@ -17,7 +17,7 @@
 #include "output/csv_columns.h"
 #include "output/decode/decoded_record.h"
 #include "output/encoders/json.h"
-#include "output/selection.h"
+#include "output/path_check.h"
 
 enum { KEPT_BYTES = 4 << 20 }; /* memory that a cleared text keeps */
 
@@ -117,7 +117,7 @@ int krc_text_add_csv(krc_text *text, const struct krc_batch_info *batch,
                      const struct krc_record *record, const char *time, krc_error *error)
 {
     if (text->columns.count > 0)
-        return krc_csv_columns_add_row(&text->columns, &text->finder, time, &text->bytes, error);
+        return krc_csv_columns_add_row(&text->columns, &text->finder, &text->bytes, error);
     text->headers.len = 0;
     KRC_TRY(krc_json_headers(&text->headers, record, false, error));
     const struct krc_bytes fields[] = {
@@ -145,6 +145,7 @@ int krc_text_begin(krc_text *text, krc *handle, const char *columns, krc_error *
     KRC_TRY(krc_field_decoder_open(&text->decoder, &owner, error));
     KRC_TRY(krc_field_decoder_use_store(text->decoder, handle->store, error));
     KRC_TRY(krc_selection_new(&text->selection, &owner, text->decoder, error));
+    KRC_TRY(krc_selection_check_wording(text->selection, error));
     struct krc_paths *paths = krc_selection_paths(text->selection);
     krc_finder_open(&text->finder, paths, text->decoder);
     if (columns != NULL) {
@@ -197,6 +198,7 @@ __attribute__((noinline)) static int select_by_fields(krc_text *text,
     move_finder(text, batch, record);
     if (krc_selection_paths(selection) == NULL)
         return 1;
+    KRC_TRY(krc_check_texts_of_consumer(selection, &text->finder, text->handle, error));
     int rc = krc_select_by_fields(selection, &text->finder, error);
     if (rc == 0)
         krc_selection_report_unreadable(selection, &text->finder);

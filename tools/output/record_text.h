@@ -49,7 +49,8 @@ int krc_text_begin(krc_text *text, krc *handle, const char *columns, krc_error *
 /* Reports, in notes, what could not be decoded, and the paths that no record has had. */
 void krc_text_report(const krc_text *text);
 
-/* Returns 1 if the filter selects the record, and otherwise 0. */
+/* Returns 1 if the filter selects the record, and otherwise 0.  KRC_E_INVALID: the record shows that
+ * the filter is mistaken. */
 int krc_text_select(krc_text *text, const struct krc_batch_info *batch,
                     const struct krc_record *record, krc_error *error) KRC_MUST_USE;
 

@@ -13,7 +13,6 @@
 #include "base/hash.h"
 #include "base/metrics/stats.h"
 #include "consumer/config/config.h"
-#include "output/conditions.h"
 #include "output/decode/sightings.h"
 #include "util/cleanup.h"
 #include "util/lanes.h"
@@ -28,7 +27,6 @@ struct term {
     struct krc_bytes bytes;
     struct krc_bytes value;       /* of a header; data NULL: any */
     uint8_t probes[3][KRC_LANES]; /* its first, middle and last byte, in all lanes */
-    struct krc_condition condition;
 };
 
 enum { SIEVE_BITS = 1 << 17 };
@@ -43,6 +41,8 @@ struct krc_selection {
     int key_path;      /* -1, unless keys are also compared as they are decoded */
     uint64_t expected; /* the paths that some record should have */
     struct krc_sightings sightings;
+    struct krc_conditions conditions;
+    struct krc_condition_check text_check;
     atomic_bool has_object_key, has_other_key, has_unreadable;
     struct term terms[];
 };
@@ -137,7 +137,7 @@ static int parse(struct krc_selection *s, size_t count, krc_error *error)
             return krc_fail(error, KRC_E_INVALID,
                             PROPERTY_NAME
                             ": term %d is not valid; join key=KEY, "
-                            "header=NAME[=VALUE], grep=TEXT and where=PATH=TEXT with &, and write "
+                            "header=NAME[=VALUE], grep=TEXT and where=CONDITION with &, and write "
                             "& and %% in them as %%26 and %%25",
                             (int)(term - s->terms) + 1);
         prepare_term(s, term);
@@ -164,18 +164,19 @@ static int add_paths(struct krc_selection *s, size_t count, const struct krc_fie
     const char *whole_key = "key";
     s->key_path = -1;
     if (s->counts[BY_KEY] > 0 && krc_is_searched_decoded(decoder, KRC_RECORD_KEY))
-        KRC_TRY(s->key_path = krc_paths_take(&s->paths, &whole_key, "--key", error));
+        KRC_TRY(s->key_path = krc_paths_take(&s->paths, &whole_key, "", "--key", error));
     s->has_other_key = s->key_path < 0;
     for (struct term *term = s->terms; term < s->terms + count; term++) {
         if (term->kind == BY_KEY && !is_plain_key(term->bytes))
             s->has_other_key = true;
-        if (term->kind != BY_CONDITION)
-            continue;
-        KRC_TRY(krc_condition_parse(&term->condition, term->bytes, &s->paths, error));
-        if (checks_paths && !krc_condition_expects_null(&term->condition))
-            s->expected |= KRC_PATH_BIT(term->condition.path);
+        if (term->kind == BY_CONDITION)
+            KRC_TRY(krc_conditions_add(&s->conditions, term->bytes, &s->paths, error));
     }
-    return KRC_OK;
+    KRC_TRY(krc_conditions_finish(&s->conditions, &s->paths, error));
+    if (!checks_paths || s->conditions.count == 0)
+        return KRC_OK;
+    s->expected = krc_conditions_expected_paths(&s->conditions);
+    return krc_condition_check_open(&s->text_check, &s->conditions, &s->paths, error);
 }
 
 int krc_selection_new(struct krc_selection **selection, const struct krc_field_decoder_owner *owner,
@@ -201,6 +202,8 @@ void krc_selection_free(struct krc_selection *s)
     if (s == NULL)
         return;
     krc_buffer_free(&s->text);
+    krc_condition_check_close(&s->text_check);
+    krc_conditions_free(&s->conditions);
     krc_paths_free(&s->paths);
     free(s->decoded);
     free(s);
@@ -221,6 +224,16 @@ int krc_selection_add(krc_config *config, const char *kind, const char *text, kr
 const char *krc_selection_text(const struct krc_selection *s)
 {
     return s != NULL ? (const char *)s->text.data : "none";
+}
+
+const krc_config *krc_selection_config(const struct krc_selection *s)
+{
+    return s->owner.config;
+}
+
+bool krc_selection_has_conditions(const struct krc_selection *s)
+{
+    return s != NULL && s->conditions.count > 0;
 }
 
 /* ---- Records --------------------------------------------------------------------------------- */
@@ -339,29 +352,39 @@ struct krc_paths *krc_selection_paths(struct krc_selection *s)
     return s != NULL && s->paths.count > 0 ? &s->paths : NULL;
 }
 
-static const struct term *first_condition(const struct krc_selection *s)
+/* Returns 1 if the text of the decoded key, or its JSON with quotes, is one of the keys. */
+static int has_shown_key(const struct krc_selection *s, struct krc_field_finder *finder,
+                         krc_error *error)
 {
-    return s->terms + s->counts[BY_KEY] + s->counts[BY_HEADER] + s->counts[BY_TEXT];
+    const struct krc_field_value *key = krc_finder_field(finder, s->key_path);
+    const struct krc_value *shown = key->shows_stored ? &key->stored : &key->value;
+    struct krc_bytes text;
+    KRC_TRY(krc_text_of_value(shown, &finder->found.scratch, &text, error));
+    if (has_key(s, &text))
+        return 1;
+    int rc = shown->type == KRC_VALUE_JSON
+                 ? KRC_E_CORRUPT
+                 : krc_json_of_value(shown, &finder->found.scratch, &text, error);
+    return rc == KRC_E_CORRUPT ? 0 : rc < 0 ? rc : has_key(s, &text);
 }
 
 /* A key that cannot be decoded is shown as its bytes, and so it is compared. */
 static int has_decoded_key(struct krc_selection *s, struct krc_field_finder *finder,
                            krc_error *error)
 {
-    struct krc_bytes text = finder->record->key;
-    bool is_found = has_key(s, &text), is_object = false;
-    if (!is_found) {
-        KRC_TRY(krc_finder_find(finder, s->key_path, error));
-        int is_string = krc_finder_text(finder, s->key_path, &text, error);
-        KRC_TRY(is_string);
-        is_object = text.data != NULL && !is_string && *text.data == '{';
-        const struct krc_bytes json = krc_finder_json(finder, s->key_path);
-        is_found = is_string && has_key(s, &json);
+    const struct krc_field_value *key = krc_finder_field(finder, s->key_path);
+    int is_found = has_key(s, &finder->record->key);
+    int state = is_found ? KRC_FIELD_IS_MISSING : krc_finder_find(finder, s->key_path, error);
+    bool is_object = false;
+    KRC_TRY(state);
+    if (state == KRC_FIELD_HAS_VALUE) {
+        is_object = krc_is_container(&key->value) && *key->value.bytes.data == '{';
+        is_found = has_shown_key(s, finder, error);
     }
     atomic_bool *seen = is_object ? &s->has_object_key : &s->has_other_key;
     if (finder->record->key.data != NULL && !*seen)
         *seen = true;
-    return is_found || has_key(s, &text);
+    return is_found;
 }
 
 void krc_selection_report_unreadable(struct krc_selection *s, const struct krc_field_finder *finder)
@@ -389,15 +412,11 @@ int krc_selection_survey(struct krc_selection *s, struct krc_field_finder *finde
 /* Unreadable data matters only if the other conditions hold. */
 int krc_select_by_fields(struct krc_selection *s, struct krc_field_finder *finder, krc_error *error)
 {
-    const struct term *term = first_condition(s), *end = term + s->counts[BY_CONDITION];
-    KRC_TRY(krc_selection_survey(s, finder, error));
+    if (!krc_selection_is_proven(s))
+        KRC_TRY(krc_selection_survey(s, finder, error));
     int holds = s->key_path >= 0 ? has_decoded_key(s, finder, error) : 1;
-    for (; holds == 1 && term < end; term++) {
-        int kind = krc_finder_read(finder, term->condition.path, error);
-        KRC_TRY(kind);
-        if (kind != KRC_HIT_UNREADABLE)
-            holds = krc_condition_holds(&term->condition, finder, error);
-    }
+    if (holds == 1)
+        holds = krc_conditions_hold(&s->conditions, finder, error);
     if (holds != 1)
         finder->unreadable = NULL;
     return finder->unreadable != NULL ? 0 : holds;
@@ -420,6 +439,16 @@ int krc_select_record(struct krc_selection *s, struct krc_field_decoder *decoder
     return rc;
 }
 
+int krc_selection_check_wording(const struct krc_selection *s, krc_error *error)
+{
+    return s != NULL ? krc_check_condition_wording(&s->conditions, &s->paths, error) : KRC_OK;
+}
+
+struct krc_condition_check *krc_selection_text_check(struct krc_selection *s)
+{
+    return &s->text_check;
+}
+
 bool krc_selection_is_proven(const struct krc_selection *s)
 {
     return s == NULL || (s->has_other_key && (s->expected & ~s->sightings.present) == 0);
@@ -438,7 +467,7 @@ int krc_selection_check(const struct krc_selection *s, krc_error *error)
                         "--key compares whole keys, but these are objects: select by a field, as "
                         "in --where key.id=42; krc read -J -c 1 shows a key");
     if (unseen == 0)
-        return KRC_OK;
+        return s != NULL ? krc_condition_check_kinds(&s->text_check, error) : KRC_OK;
     return krc_fail(error, KRC_E_INVALID,
                     "no record has the path %.200s of --where: %s; if the path is right, add "
                     "-X record.filter.check.paths=false",

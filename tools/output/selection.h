@@ -3,12 +3,12 @@
  * key=KEY&header=NAME&header=NAME=VALUE&grep=TEXT&where=CONDITION, with %XX for any byte.
  *
  * A record needs one of the keys, one of the texts in its value, for each name of a header one of its
- * terms, and all conditions.
+ * terms, and to satisfy the conditions.
  */
 #ifndef KRC_OUTPUT_SELECTION_H
 #define KRC_OUTPUT_SELECTION_H
 
-#include "output/decode/field_finder.h"
+#include "output/condition_check.h"
 
 struct krc_selection;
 
@@ -29,6 +29,11 @@ int krc_selection_add(krc_config *config, const char *kind, const char *text,
  * NULL.
  */
 const char *krc_selection_text(const struct krc_selection *selection);
+
+const krc_config *krc_selection_config(const struct krc_selection *selection);
+
+/* Returns whether there is a term "where".  NULL is fine. */
+bool krc_selection_has_conditions(const struct krc_selection *selection);
 
 /* Applies the terms that need only the record's bytes. */
 bool krc_may_be_selected(const struct krc_selection *selection, const struct krc_record *record);
@@ -52,6 +57,14 @@ void krc_selection_report_unreadable(struct krc_selection *selection,
 int krc_select_record(struct krc_selection *selection, struct krc_field_decoder *decoder,
                       const struct krc_topic_partition *place, const struct krc_record *record,
                       bool is_preview, krc_error *error) KRC_MUST_USE;
+
+/* Fails with KRC_E_INVALID for a mistaken condition that an existing output may still have.  NULL is
+ * fine. */
+int krc_selection_check_wording(const struct krc_selection *selection,
+                                krc_error *error) KRC_MUST_USE;
+
+/* Returns the check of the conditions' texts, which only one thread may use. */
+struct krc_condition_check *krc_selection_text_check(struct krc_selection *selection);
 
 /* Only notes which of the paths the finder's record has. */
 int krc_selection_survey(struct krc_selection *selection, struct krc_field_finder *finder,

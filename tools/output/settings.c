@@ -14,6 +14,7 @@
 #include "store_tables/rename_group.h"
 #include "store_tables/sinks.h"
 #include "util/cleanup.h"
+#include "util/cleanup.h"
 
 /* ---- Options --------------------------------------------------------------------------------- */
 
@@ -158,6 +159,27 @@ static int list_setting(struct setting_list *list, const struct krc_output *out,
     return KRC_OK;
 }
 
+/* Release 1.0.0 gives many conditions another meaning.  It refuses a filter that ends with this mark. */
+#define CONDITIONS_MARK " (version 2)"
+
+static bool lacks_only_conditions_mark(const struct setting *now, const char *then)
+{
+    return strcmp(now->name, "filter") == 0 && krc_has_prefix(now->value, then) &&
+           strcmp(now->value + strlen(then), CONDITIONS_MARK) == 0;
+}
+
+static void note_new_conditions(const struct krc_output *out)
+{
+    char text[600];
+    snprintf(
+        text, sizeof text,
+        "%.300s continues with its conditions in their new meaning, so krc 1.0.0 can no longer "
+        "continue it",
+        out->path);
+    const struct krc_event note = krc_note_event(KRC_KIND_REMARK, "", text);
+    out->config->note(out->config->note_arg, &note);
+}
+
 /* ---- Comparing and storing ------------------------------------------------------------------- */
 
 static int refuse_other(const struct krc_output *out, const struct setting *now, const char *then,
@@ -246,6 +268,8 @@ int krc_output_accept_changes(struct krc_output *out, krc_error *error)
         }
         if (strcmp(name, "decode") == 0 && out->kind.format->has_columns)
             KRC_TRY(krc_note_new_schema_file(out, error));
+        if (strcmp(name, "filter") == 0)
+            note_new_conditions(out);
     }
     return KRC_OK;
 }
@@ -291,6 +315,8 @@ static int compare(struct krc_output *out, const struct setting *now,
     KRC_TRY(krc_store_get_setting(out->db, now->name, &then, error));
     if (strcmp(then, now->value) == 0)
         return KRC_OK;
+    if (lacks_only_conditions_mark(now, then))
+        return plan_change(out, now, error);
     bool lacks_mark = false;
     if (is_same_but_for_options(out, now, then, &lacks_mark))
         return lacks_mark ? plan_change(out, now, error) : KRC_OK;
@@ -376,6 +402,10 @@ int krc_output_check_settings(struct krc_output *out, const struct krc_cluster_h
     KRC_TRY(krc_store_get_setting(out->db, "decode", &begun, error));
     krc_field_decoder_continue(out->decoder, begun);
     krc_field_decoder_describe(out->decoder, decode, sizeof decode);
+    KRC_AUTO(krc_strbuf_free) struct krc_strbuf filter = {0};
+    krc_build(&filter, "%s%s", krc_selection_text(out->selection),
+              krc_selection_has_conditions(out->selection) ? CONDITIONS_MARK : "");
+    KRC_TRY(krc_strbuf_check(&filter, error));
     /* These settings come from krc_replay_options, or from several properties.  A new one is a row
      * of KRC_OUTPUT_OPTIONS instead. */
     const struct setting computed[] = {
@@ -389,8 +419,7 @@ int krc_output_check_settings(struct krc_output *out, const struct krc_cluster_h
         {KRC_CLUSTER_SETTING, "the source", out->cluster_id, .once = ""},
         {"join", "--join", o->join ? "yes" : "no", .once = "no"},
         {"decode", "--decode", decode, .once = "none"},
-        {"filter", "--key, --header, --grep and --where", krc_selection_text(out->selection),
-         .once = "none"},
+        {"filter", "--key, --header, --grep and --where", krc_built(&filter), .once = "none"},
     };
     struct setting all[sizeof computed / sizeof *computed + OUTPUT_OPTION_COUNT + 1] = {};
     KRC_AUTO(krc_arena_free) struct krc_arena arena = {};

@@ -12,6 +12,7 @@
 #include "base/metrics/stats.h"
 #include "consumer/config/config.h"
 #include "output/decode/field_finder.h"
+#include "output/decode/field_time.h"
 
 #define FLAG "--time-field (partition.time.field)"
 
@@ -114,16 +115,18 @@ int krc_time_field_extends(const char *now, const char *earlier, krc_error *erro
 static int choose_time(const struct krc_time_field *field, struct krc_field_finder *finder,
                        int64_t *time_ms, krc_error *error)
 {
-    unsigned kinds = 0;
+    unsigned seen = 0;
     for (int i = 0; i < field->paths.count - field->has_fallback; i++) {
-        int kind = krc_finder_find(finder, i, error);
-        KRC_TRY(kind);
-        if ((*time_ms = finder->hits[i].time_ms) >= 0)
+        int state = krc_finder_find(finder, i, error);
+        KRC_TRY(state);
+        if (state == KRC_FIELD_HAS_VALUE &&
+            (*time_ms = krc_time_of_field(krc_finder_field(finder, i))) >= 0)
             return FOUND;
-        kinds |= 1U << kind;
+        seen |= 1U << state;
     }
-    bool is_unusable = kinds & (1U << KRC_HIT_UNREADABLE | 1U << KRC_HIT_JSON | 1U << KRC_HIT_TEXT);
-    bool is_missing = (kinds & 1U << KRC_HIT_MISSING) && !(kinds & 1U << KRC_HIT_NULL);
+    *time_ms = -1;
+    bool is_unusable = seen & (1U << KRC_FIELD_IS_UNREADABLE | 1U << KRC_FIELD_HAS_VALUE);
+    bool is_missing = (seen & 1U << KRC_FIELD_IS_MISSING) && !(seen & 1U << KRC_FIELD_IS_NULL);
     if (finder->record->value.data == NULL || (!is_unusable && !is_missing))
         return OWN_TIME;
     return field->has_fallback ? FALLBACK : is_unusable ? NO_TIME : NO_FIELD;

@@ -10,7 +10,7 @@
 #include "output/arrow/export.h"
 #include "output/columns/rows.h"
 #include "output/decode/rules.h"
-#include "output/selection.h"
+#include "output/path_check.h"
 
 enum { ARRAY_BYTES = 8 << 20 };
 
@@ -20,6 +20,7 @@ struct krc_arrow {
     struct krc_field_decoder *decoder;
     struct krc_selection *selection;
     struct krc_field_finder finder;
+    const krc *consumer; /* during krc_arrow_fill; otherwise NULL */
     bool has_checked_paths;
     struct krc_census census[2];
     char **topics; /* that were previewed, sorted */
@@ -37,6 +38,7 @@ static int open_builder(krc_arrow *a, const krc_config *config, krc_error *error
                         "decoded_values() in Python, or krc_decode_value in C";
     KRC_TRY(krc_field_decoder_open(&a->decoder, &owner, error));
     KRC_TRY(krc_selection_new(&a->selection, &owner, a->decoder, error));
+    KRC_TRY(krc_selection_check_wording(a->selection, error));
     krc_finder_open(&a->finder, krc_selection_paths(a->selection), a->decoder);
     a->rows.layout = (struct krc_layout){a->decoder, .is_portable = config->portable_columns};
     a->rows.is_dense = true;
@@ -64,7 +66,9 @@ void krc_arrow_report(krc_arrow *a)
 {
     krc_error why;
     krc_field_decoder_report(a->decoder);
-    if (a->has_checked_paths || krc_selection_check(a->selection, &why) >= 0)
+    if (a->has_checked_paths || a->selection == NULL ||
+        (krc_selection_check(a->selection, &why) >= 0 &&
+         krc_condition_check_refuse(krc_selection_text_check(a->selection), &why) >= 0))
         return;
     a->has_checked_paths = true;
     krc_application_as_owner(a->config).note(a->config, KRC_KIND_NOT_AS_ASKED, "", why.message);
@@ -164,6 +168,10 @@ static int select_by_fields(krc_arrow *a, const struct krc_topic_partition *plac
     size_t kept = 0;
     for (size_t i = 0; i < *count; i++) {
         krc_finder_move(&a->finder, place, &records[i]);
+        KRC_TRY(a->consumer != NULL
+                    ? krc_check_texts_of_consumer(a->selection, &a->finder, a->consumer, error)
+                    : krc_condition_check_record(krc_selection_text_check(a->selection), &a->finder,
+                                                 error));
         int is_selected = krc_select_by_fields(a->selection, &a->finder, error);
         KRC_TRY(is_selected);
         if (krc_selection_mistakes_keys(a->selection))
@@ -299,7 +307,10 @@ int krc_arrow_fill(krc_arrow *a, krc *consumer, int timeout_ms, krc_error *error
         int rc = krc_poll(consumer, (int)left_ms, &batch);
         if (rc <= 0)
             return krc_return(rc, krc_last_error(consumer), error);
-        KRC_TRY(take_batch(a, batch, error));
+        a->consumer = consumer;
+        rc = take_batch(a, batch, error);
+        a->consumer = NULL;
+        KRC_TRY(rc);
         KRC_TRY(report_hole(a, error));
         if (consumer->untaken.count > 0)
             break; /* the caller must get its chance to read that event */

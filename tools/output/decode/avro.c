@@ -58,7 +58,7 @@ __attribute__((always_inline)) static inline void decode_integer(struct krc_deco
         krc_decoding_refuse(d, "an int has more than 32 bits");
     bool stays_number =
         type->is_of_connect && is_like_fastavro(d) && !is_time_in_python(type, number);
-    d->visitor->unit = type->unit;
+    d->visitor->hints.unit = type->unit;
     krc_visit(d,
               &(struct krc_value){stays_number ? KRC_VALUE_INTEGER : integer_types[type->logical],
                                   type->scale, .integer = number});
@@ -120,6 +120,7 @@ static void decode_variable_decimal(struct krc_decoding *d)
 
 static void decode_bytes(struct krc_decoding *d, const struct krc_avro_type *type, int64_t len)
 {
+    d->visitor->hints.unit = type->unit;
     if (type->logical == KRC_AVRO_DECIMAL)
         visit_decimal(d, krc_decoding_take(d, len), type->scale);
     else if (type->logical == KRC_AVRO_UUID)
@@ -137,7 +138,11 @@ static void decode_bytes(struct krc_decoding *d, const struct krc_avro_type *typ
 __attribute__((always_inline)) static inline void decode_text(struct krc_decoding *d,
                                                               const struct krc_avro_type *type)
 {
-    bool is_uuid = type->logical == KRC_AVRO_UUID && is_like_fastavro(d);
+    bool is_uuid = false;
+    if (type->string_kind != KRC_STRING_PLAIN) {
+        d->visitor->hints.string_kind = type->string_kind;
+        is_uuid = type->logical == KRC_AVRO_UUID && is_like_fastavro(d);
+    }
     krc_visit(d, &(struct krc_value){is_uuid ? KRC_VALUE_UUID_TEXT : KRC_VALUE_STRING,
                                      .bytes = take_bytes(d)});
 }
@@ -255,7 +260,7 @@ static void decode_named_branch(struct krc_decoding *d, const struct krc_avro_me
 {
     const struct krc_avro_member field = {branch->type->name, branch->type, NULL,
                                           (uint32_t)strlen(branch->type->name), branch->index};
-    d->visitor->is_in_union = true;
+    d->visitor->hints.is_in_union = true;
     decode_fields(d, &field, 1, depth);
 }
 
@@ -268,13 +273,16 @@ static void decode_choice(struct krc_decoding *d, const struct krc_avro_type *ty
         return;
     }
     const struct krc_avro_member *member = &type->members[i];
-    if (type->kind == KRC_AVRO_ENUM)
+    if (type->kind == KRC_AVRO_ENUM) {
+        d->visitor->hints.string_kind = KRC_STRING_SYMBOL;
+        d->visitor->hints.symbol_number = (int32_t)i;
         KRC_VISIT(d, STRING, .bytes = name_of_member(member));
-    else if (member->type->kind == KRC_AVRO_NULL || !krc_avro_is_ambiguous(type) ||
-             is_like_fastavro(d))
+    } else if (member->type->kind == KRC_AVRO_NULL || !krc_avro_is_ambiguous(type) ||
+               is_like_fastavro(d)) {
         decode_member(d, member->type, depth);
-    else
+    } else {
         decode_named_branch(d, member, depth);
+    }
 }
 
 void krc_decode_avro(struct krc_decoding *d, const struct krc_avro_type *type, int depth)

@@ -92,6 +92,13 @@ const char *krc_connect_unit(const char *name)
     return NULL;
 }
 
+enum krc_string_kind krc_connect_string_kind(const char *name)
+{
+    return strcmp(name, "io.debezium.time.ZonedTimestamp") == 0 ? KRC_STRING_TIME
+           : strcmp(name, "io.debezium.data.Uuid") == 0         ? KRC_STRING_UUID
+                                                                : KRC_STRING_PLAIN;
+}
+
 struct scope {
     struct krc_avro_parser *parser;
     struct krc_bytes space; /* the namespace */
@@ -279,6 +286,9 @@ __attribute__((noinline)) static int set_unit(const struct scope *s, const struc
     struct krc_avro_type decimal;
     char unit[32];
     type->is_of_connect = name != NULL;
+    if (type->kind == KRC_AVRO_STRING && (name != NULL || type->logical == KRC_AVRO_UUID))
+        type->string_kind =
+            type->logical == KRC_AVRO_UUID ? KRC_STRING_UUID : krc_connect_string_kind(name);
     if (name == NULL || type->logical != KRC_AVRO_PLAIN)
         return KRC_OK;
     if (type->kind == KRC_AVRO_INT || type->kind == KRC_AVRO_LONG)

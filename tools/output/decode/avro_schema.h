@@ -64,6 +64,7 @@ struct krc_avro_type {
     struct krc_type_alias *aliases;
     const char *unit; /* as in struct krc_type */
     bool is_of_connect;
+    enum krc_string_kind string_kind;
 };
 
 /* Starts zeroed, except for the arena, which owns the types, and `has_connect_types`. */
@@ -91,5 +92,8 @@ enum krc_avro_logical krc_connect_logical_type(const char *name, int32_t *scale)
 
 /* Returns the unit of a Connect or Debezium type that stays an integer, or NULL. */
 const char *krc_connect_unit(const char *name);
+
+/* Returns what a type of Debezium says about its strings. */
+enum krc_string_kind krc_connect_string_kind(const char *name);
 
 #endif

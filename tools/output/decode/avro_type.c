@@ -91,6 +91,13 @@ static void describe_duration(int depth, struct krc_types *types, struct krc_typ
     }
 }
 
+static const char *avro_symbol_at(const void *self, int index, int32_t *number)
+{
+    const struct krc_avro_type *avro = self;
+    *number = index;
+    return index < avro->count ? avro->members[index].name : NULL;
+}
+
 static void describe(struct nesting at, struct krc_types *types, struct krc_type *type)
 {
     static const enum krc_type_kind plain[] = {
@@ -115,6 +122,9 @@ static void describe(struct nesting at, struct krc_types *types, struct krc_type
     type->kind = avro->logical != KRC_AVRO_PLAIN ? logical[avro->logical] : plain[avro->kind];
     type->unit = avro->unit;
     type->is_of_connect = avro->is_of_connect;
+    type->string_kind = avro->kind == KRC_AVRO_ENUM ? KRC_STRING_SYMBOL : avro->string_kind;
+    if (avro->kind == KRC_AVRO_ENUM)
+        type->symbols = (struct krc_symbols){avro, .at = avro_symbol_at};
     name_type(avro, types, type);
     if (avro->logical == KRC_AVRO_DURATION)
         describe_duration(at.depth, types, type);

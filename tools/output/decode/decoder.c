@@ -375,7 +375,7 @@ int krc_search_field(struct krc_field_decoder *d, enum krc_record_field which,
 {
     struct krc_bytes in = which == KRC_RECORD_KEY ? record->key : record->value;
     struct krc_decode_task t = {
-        {krc_cursor(in.data, in.len), &search->visitor, krc_decoded_max(in.len), KRC_OK, error},
+        {krc_cursor(in.data, in.len), NULL, krc_decoded_max(in.len), KRC_OK, error},
         .decoder = d,
         record,
         place->topic,

@@ -61,10 +61,15 @@ void krc_envelopes_free(struct krc_envelopes *all)
 
 /* ---- Schemas --------------------------------------------------------------------------------- */
 
+static bool has_text(const struct krc_json *node, const char *name, const char *wanted)
+{
+    const char *text = krc_json_text_of(node, name);
+    return text != NULL && strcmp(text, wanted) == 0;
+}
+
 static bool is_of_type(const struct krc_json *node, const char *type)
 {
-    const char *text = krc_json_text_of(node, "type");
-    return text != NULL && strcmp(text, type) == 0;
+    return has_text(node, "type", type);
 }
 
 /* A map whose keys are not strings is an array of pairs, and stays JSON. */
@@ -76,6 +81,9 @@ static void shape_connect(struct krc_shape_builder *b, const struct krc_json *no
     bool is_map = is_of_type(node, "map") && is_of_type(krc_json_member(node, "keys"), "string");
     krc_shape_set_connect_type(shape, krc_json_text_of(node, "type"),
                                krc_json_text_of(node, "name"), krc_json_member(node, "parameters"));
+    if (has_text(node, "name", "io.debezium.data.Enum"))
+        krc_shape_set_symbols(b, shape,
+                              krc_json_member(krc_json_member(node, "parameters"), "allowed"));
     if (shape->kind != KRC_TYPE_JSON)
         return;
     if (is_of_type(node, "struct") && field != NULL) {
@@ -191,6 +199,7 @@ static int keep_part(struct splitting *s, int depth, uint64_t key, struct krc_js
         chain[i].count = i < depth;
         chain[i].members = i < depth ? &chain[i + 1] : NULL;
         chain[i].by_name = NULL;
+        chain[i].symbols = NULL;
     }
     if (builder.arena->is_over)
         return krc_fail(error, KRC_E_TOO_LARGE,
@@ -263,7 +272,8 @@ int krc_envelope_open(struct krc_envelopes *all, const char *topic, struct krc_c
         return KRC_OK;
     if (take_member_name(&in, '{', "\"payload\""))
         payload = krc_json_take_value(&in);
-    if (!take_member_name(&in, payload.data != NULL ? ',' : '{', "\"schema\""))
+    if (!take_member_name(&in, payload.data != NULL ? ',' : '{', "\"schema\"") ||
+        krc_json_peek(&in) != '{')
         return KRC_OK;
     KRC_TRY(take_envelope_schema(all, topic, &in, &schema, passing, error));
     if (schema == NULL || in.failed ||

@@ -15,10 +15,9 @@ struct krc_field_finder {
     const struct krc_topic_partition *place;
     const struct krc_record *record;
     uint64_t searched;
-    struct krc_hit hits[KRC_PATHS_MAX];
-    struct krc_buffer json, unescaped;
-    char why[2][560];       /* why the key or the value is unreadable */
-    const char *unreadable; /* one of those, if krc_finder_read has needed that data; else NULL */
+    const char *unreadable; /* one of `why`, if krc_finder_read has needed that data; else NULL */
+    struct krc_found_fields found;
+    char why[2][560]; /* why the key or the value is unreadable */
 };
 
 void krc_finder_open(struct krc_field_finder *finder, const struct krc_paths *paths,
@@ -31,31 +30,44 @@ static inline void krc_finder_move(struct krc_field_finder *finder,
 {
     finder->place = place;
     finder->record = record;
-    finder->searched = 0;
+    finder->searched = finder->found.reached = 0;
     finder->unreadable = NULL;
-    finder->json.len = 0;
 }
 
-/* Sets `hits[path]`, and returns its kind.  Errors are as in krc_decode_field. */
-int krc_finder_find(struct krc_field_finder *finder, int path, krc_error *error) KRC_MUST_USE;
+/* Finds all fields in the path's part of the record.  Errors are as in krc_decode_field. */
+int krc_finder_search(struct krc_field_finder *finder, int path, krc_error *error) KRC_MUST_USE;
+
+/* Returns the field of a path that was found.  It is valid until the finder moves. */
+static inline const struct krc_field_value *krc_finder_field(const struct krc_field_finder *finder,
+                                                             int path)
+{
+    return &finder->found.values[path];
+}
+
+/* Finds a field, unless that has been done, and returns its enum krc_field_state. */
+[[nodiscard]] static inline int krc_finder_find(struct krc_field_finder *finder, int path,
+                                                krc_error *error)
+{
+    if ((finder->searched & KRC_PATH_BIT(path)) == 0)
+        KRC_TRY(krc_finder_search(finder, path, error));
+    return krc_finder_field(finder, path)->state;
+}
 
 /* Like krc_finder_find, for a field whose unreadable data makes the result incomplete. */
-int krc_finder_read(struct krc_field_finder *finder, int path, krc_error *error) KRC_MUST_USE;
-
-/* Returns the JSON of a field that was found, or NULL. */
-static inline struct krc_bytes krc_finder_json(const struct krc_field_finder *finder, int path)
+[[nodiscard]] static inline int krc_finder_read(struct krc_field_finder *finder, int path,
+                                                krc_error *error)
 {
-    const struct krc_hit *hit = &finder->hits[path];
-    return hit->kind == KRC_HIT_JSON
-               ? (struct krc_bytes){finder->json.data + hit->begin, hit->end - hit->begin}
-               : (struct krc_bytes){0};
+    int state = krc_finder_find(finder, path, error);
+    if (state == KRC_FIELD_IS_UNREADABLE && finder->unreadable == NULL)
+        finder->unreadable = finder->why[finder->paths->list[path].root];
+    return state;
 }
 
-/*
- * Sets the text of a field that was found, until the next call: a string without its quotes, other JSON
- * as it is, or NULL for a field that is null or absent.  Returns 1 if the field is a string or bytes.
- */
-int krc_finder_text(struct krc_field_finder *finder, int path, struct krc_bytes *text,
-                    krc_error *error) KRC_MUST_USE;
+/* Sets the text of a field that was found, as krc_field_text does, until the finder's next call. */
+[[nodiscard]] static inline int krc_finder_text(struct krc_field_finder *finder, int path,
+                                                struct krc_bytes *text, krc_error *error)
+{
+    return krc_field_text(krc_finder_field(finder, path), &finder->found.scratch, text, error);
+}
 
 #endif

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "base/secrets.h"
+#include "output/decode/envelope.h"
 #include "output/decode/json_tokens.h"
 
 static const char *const root_names[KRC_PATH_ROOTS] = {"key",       "value",  "headers",  "topic",
@@ -14,6 +15,7 @@ static const char *const root_names[KRC_PATH_ROOTS] = {"key",       "value",  "h
 struct path_parser {
     struct krc_cursor in;
     struct krc_arena *arena;
+    const char *signs; /* that end the path */
     struct krc_path_step steps[KRC_PATH_STEPS_MAX];
     krc_error *error;
 };
@@ -25,11 +27,12 @@ static bool take_sign(struct krc_cursor *in, uint8_t sign)
     return is_next;
 }
 
-static struct krc_bytes take_plain_name(struct krc_cursor *in)
+static struct krc_bytes take_plain_name(struct path_parser *p)
 {
-    struct krc_bytes name = {in->p, strcspn((const char *)in->p, ".[,=!")};
-    in->p += name.len;
-    in->failed |= name.len == 0;
+    struct krc_bytes name = {p->in.p, 0};
+    for (; strchr(".[", *p->in.p) == NULL && strchr(p->signs, *p->in.p) == NULL; p->in.p++)
+        name.len++;
+    p->in.failed |= name.len == 0;
     return name;
 }
 
@@ -41,13 +44,14 @@ static int take_name(struct path_parser *p, struct krc_path_step *step)
     if (*p->in.p == '"')
         rc = krc_json_take_string(&p->in, &unescaped, &name, p->error);
     else
-        name = take_plain_name(&p->in);
-    *step = (struct krc_path_step){{(const uint8_t *)krc_arena_text(p->arena, name), name.len}, -1};
+        name = take_plain_name(p);
+    *step = (struct krc_path_step){{(const uint8_t *)krc_arena_text(p->arena, name), name.len},
+                                   KRC_STEP_MEMBER};
     krc_buffer_free(&unescaped);
     return rc >= 0 && step->name.data == NULL ? krc_fail_nomem(p->error, name.len) : rc;
 }
 
-/* Takes .name, ."name", ["name"] or [index]; as in jq, a dot may precede a bracket. */
+/* Takes .name, ."name", ["name"], [index] or []; as in jq, a dot may precede a bracket. */
 static int take_step(struct path_parser *p, struct krc_path_step *step)
 {
     uint64_t index = 0;
@@ -56,6 +60,8 @@ static int take_step(struct path_parser *p, struct krc_path_step *step)
         return take_name(p, step);
     if (*p->in.p == '"') {
         KRC_TRY(take_name(p, step));
+    } else if (*p->in.p == ']') {
+        *step = (struct krc_path_step){.index = KRC_STEP_ANY_ITEM};
     } else {
         p->in.failed |= krc_json_take_digits(&p->in, &index) > 18;
         *step = (struct krc_path_step){.index = (int64_t)index};
@@ -72,9 +78,9 @@ static const char *judge(const struct path_parser *p, const struct krc_path *pat
                "timestamp or headers.NAME";
     if (path->count == KRC_PATH_STEPS_MAX)
         return "use fewer than 100 names and indexes";
-    if (p->in.failed || strchr(",=!", *p->in.p) == NULL)
+    if (p->in.failed || strchr(p->signs, *p->in.p) == NULL)
         return "continue it with .NAME, [INDEX] from 0, or [\"NAME\"] for a name that contains one "
-               "of .[,=!";
+               "of .[,=!<>~";
     if (path->root == KRC_PATH_HEADERS && (path->count != 1 || p->steps->name.data == NULL))
         return "name one header, as in headers.trace or headers[\"trace.id\"]";
     return path->root > KRC_PATH_HEADERS && path->count > 0 ? "only a key or a value has fields"
@@ -85,10 +91,21 @@ static bool is_same_path(const struct krc_path *a, const struct krc_path *b)
 {
     bool is_same = a->root == b->root && a->count == b->count;
     for (int i = 0; is_same && i < a->count; i++)
-        is_same =
-            a->steps[i].index == b->steps[i].index &&
-            (a->steps[i].index >= 0 || krc_bytes_compare(a->steps[i].name, b->steps[i].name) == 0);
+        is_same = a->steps[i].index == b->steps[i].index &&
+                  (a->steps[i].index != KRC_STEP_MEMBER ||
+                   krc_bytes_compare(a->steps[i].name, b->steps[i].name) == 0);
     return is_same;
+}
+
+static int append_path(struct krc_paths *paths, struct krc_path path, const char *flag,
+                       krc_error *error)
+{
+    if (paths->count == KRC_PATHS_MAX)
+        return krc_fail(error, KRC_E_INVALID, "too many paths with %s: use at most %d", flag,
+                        KRC_PATHS_MAX);
+    paths->of_root[path.root] |= KRC_PATH_BIT(paths->count);
+    paths->list[paths->count] = path;
+    return paths->count++;
 }
 
 static int add_path(struct krc_paths *paths, struct krc_path path, struct krc_bytes text,
@@ -97,17 +114,13 @@ static int add_path(struct krc_paths *paths, struct krc_path path, struct krc_by
     for (int i = 0; i < paths->count; i++)
         if (is_same_path(&paths->list[i], &path))
             return i;
-    if (paths->count == KRC_PATHS_MAX)
-        return krc_fail(error, KRC_E_INVALID, "too many paths with %s: use at most %d", flag,
-                        KRC_PATHS_MAX);
     size_t size = (size_t)path.count * sizeof *path.steps;
     void *steps = krc_arena_take(&paths->arena, size + 1);
-    if (steps == NULL || (path.text = krc_arena_text(&paths->arena, text)) == NULL)
+    if (steps == NULL || (path.text = krc_arena_text(&paths->arena, text)) == NULL ||
+        (paths->envelopes == NULL && (paths->envelopes = krc_envelopes_new()) == NULL))
         return krc_fail_nomem(error, size + text.len);
     path.steps = memcpy(steps, path.steps, size);
-    paths->of_root[path.root] |= KRC_PATH_BIT(paths->count);
-    paths->list[paths->count] = path;
-    return paths->count++;
+    return append_path(paths, path, flag, error);
 }
 
 /* Secrets are hidden before the text is cut, because half of a URL would not be recognised. */
@@ -117,21 +130,25 @@ static int refuse_path(const char *text, const char *flag, const char *advice, k
     snprintf(shown, sizeof shown, "%s", text);
     krc_hide_secrets(shown, sizeof shown);
     return krc_fail(error, KRC_E_INVALID, "invalid path in %s \"%.*s\": %s", flag,
-                    (int)krc_least((int64_t)strcspn(shown, "="), 200), shown, advice);
+                    (int)krc_least((int64_t)strcspn(shown, "=<>~"), 200), shown, advice);
 }
 
-int krc_paths_take(struct krc_paths *paths, const char **text, const char *flag, krc_error *error)
+int krc_paths_take(struct krc_paths *paths, const char **text, const char *signs, const char *flag,
+                   krc_error *error)
 {
     const char *first = *text + strspn(*text, " ");
-    struct path_parser p = {krc_cursor((const uint8_t *)first, strlen(first)), &paths->arena,
+    struct path_parser p = {krc_cursor((const uint8_t *)first, strlen(first)), &paths->arena, signs,
                             .error = error};
     struct krc_path path = {.steps = p.steps};
-    const struct krc_bytes root = take_plain_name(&p.in);
+    const struct krc_bytes root = take_plain_name(&p);
     while (path.root < KRC_PATH_ROOTS &&
            krc_bytes_compare(root, krc_bytes_of(root_names[path.root])) != 0)
         path.root++;
-    while (!p.in.failed && path.count < KRC_PATH_STEPS_MAX && (*p.in.p == '.' || *p.in.p == '['))
-        KRC_TRY(take_step(&p, &p.steps[path.count++]));
+    while (!p.in.failed && path.count < KRC_PATH_STEPS_MAX && (*p.in.p == '.' || *p.in.p == '[')) {
+        KRC_TRY(take_step(&p, &p.steps[path.count]));
+        if (p.steps[path.count++].index == KRC_STEP_ANY_ITEM)
+            path.item_depth = path.count;
+    }
     const char *advice = judge(&p, &path);
     if (advice != NULL)
         return refuse_path(first, flag, advice, error);
@@ -140,12 +157,25 @@ int krc_paths_take(struct krc_paths *paths, const char **text, const char *flag,
                     error);
 }
 
+int krc_paths_set_test(struct krc_paths *paths, int path, struct krc_item_test test,
+                       const char *flag, krc_error *error)
+{
+    if (paths->list[path].test.accepts != NULL)
+        KRC_TRY(path = append_path(paths, paths->list[path], flag, error));
+    paths->list[path].test = test;
+    return path;
+}
+
 int krc_paths_take_list(struct krc_paths *paths, const char *text, const char *flag,
                         uint8_t indexes[KRC_PATHS_MAX], krc_error *error)
 {
     for (int count = 0; count < KRC_PATHS_MAX; text++) {
-        int index = krc_paths_take(paths, &text, flag, error);
+        int index = krc_paths_take(paths, &text, KRC_SIGNS_OF_LISTS, flag, error);
         KRC_TRY(index);
+        if (paths->list[index].item_depth > 0)
+            return refuse_path(
+                paths->list[index].text, flag,
+                "[] is only for conditions; name the whole array, or one item, as in [0]", error);
         indexes[count++] = (uint8_t)index;
         if (*text == '\0')
             return count;
@@ -157,4 +187,10 @@ int krc_paths_take_list(struct krc_paths *paths, const char *text, const char *f
     }
     return krc_fail(error, KRC_E_INVALID, "too many paths with %s: use at most %d", flag,
                     KRC_PATHS_MAX);
+}
+
+void krc_paths_free(struct krc_paths *paths)
+{
+    krc_arena_free(&paths->arena);
+    krc_envelopes_free(paths->envelopes);
 }

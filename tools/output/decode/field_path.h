@@ -5,6 +5,7 @@
 #define KRC_OUTPUT_DECODE_FIELD_PATH_H
 
 #include "base/arena.h"
+#include "base/buffer.h"
 #include "base/bytes.h"
 
 enum { KRC_PATHS_MAX = 64 /* a set of paths fits in a uint64_t */, KRC_PATH_STEPS_MAX = 100 };
@@ -21,9 +22,20 @@ enum krc_path_root {
     KRC_PATH_ROOTS
 };
 
+enum { KRC_STEP_MEMBER = -1, KRC_STEP_ANY_ITEM = -2 };
+
 struct krc_path_step {
     struct krc_bytes name; /* of a member; `data` is NULL for an item of an array */
-    int64_t index;         /* of an item; -1 for a member */
+    int64_t index;         /* of an item; otherwise KRC_STEP_MEMBER, or KRC_STEP_ANY_ITEM for [] */
+};
+
+/* A path with [] leads to the first item that its test accepts, and otherwise to the last one. */
+struct krc_field_value;
+struct krc_item_test {
+    /* Returns 1 or 0.  Any thread may call it. */
+    int (*accepts)(const void *arg, const struct krc_field_value *field, struct krc_buffer *scratch,
+                   krc_error *error);
+    const void *arg;
 };
 
 struct krc_path {
@@ -31,15 +43,20 @@ struct krc_path {
     enum krc_path_root root;
     int count;
     const struct krc_path_step *steps;
+    int item_depth; /* the number of steps up to and with the last [], or 0 */
+    struct krc_item_test test;
 };
 
 /* Paths that are searched together.  Starts zeroed. */
 struct krc_paths {
-    bool reads_times; /* a search returns the time in each field, and not its text */
+    /* Only the times in the fields matter.  So a search prints no containers, adds no defaults, and
+     * checks JSON only for closed quotes and brackets. */
+    bool reads_times;
     int count;
     struct krc_path list[KRC_PATHS_MAX];
     uint64_t of_root[KRC_PATH_ROOTS];
     struct krc_arena arena;
+    struct krc_envelopes *envelopes; /* the schemas of Connect that the searches have met */
 };
 
 #define KRC_PATH_BIT(index) (UINT64_C(1) << (index))
@@ -54,18 +71,25 @@ static inline uint64_t krc_first_path(uint64_t set)
     return (uint64_t)__builtin_ctzll(set);
 }
 
-/* Parses a path, and moves `*text` to the ",", "=" or "!" after it, or to the end.  Returns the
- * path's index, which equal paths share.  An error names `flag`. */
-int krc_paths_take(struct krc_paths *paths, const char **text, const char *flag,
+/* The signs that end a path in a list, and in a condition.  A name that contains one needs brackets. */
+#define KRC_SIGNS_OF_LISTS ",=!"
+#define KRC_SIGNS_OF_CONDITIONS ",=!<>~"
+
+/* Parses a path, and moves `*text` to the sign after it, or to the end.  Returns the path's index,
+ * which equal paths share.  An error names `flag`. */
+int krc_paths_take(struct krc_paths *paths, const char **text, const char *signs, const char *flag,
                    krc_error *error) KRC_MUST_USE;
 
-/* Parses paths that are separated by commas.  Writes their indexes, and returns their number. */
+/* Gives a path with [] the test that it needs.  Returns its index, which is a new one if the path
+ * already has a test. */
+int krc_paths_set_test(struct krc_paths *paths, int path, struct krc_item_test test,
+                       const char *flag, krc_error *error) KRC_MUST_USE;
+
+/* Parses paths without [] that are separated by commas.  Writes their indexes, and returns their
+ * number. */
 int krc_paths_take_list(struct krc_paths *paths, const char *text, const char *flag,
                         uint8_t indexes[KRC_PATHS_MAX], krc_error *error) KRC_MUST_USE;
 
-static inline void krc_paths_free(struct krc_paths *paths)
-{
-    krc_arena_free(&paths->arena);
-}
+void krc_paths_free(struct krc_paths *paths);
 
 #endif

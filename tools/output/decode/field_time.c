@@ -6,8 +6,8 @@
 #include "base/iso_time.h"
 #include "base/calendar.h"
 #include "base/decimal.h"
+#include "output/decode/decoding.h"
 #include "output/decode/json_tokens.h"
-#include "output/decode/json_values.h"
 #include "output/decode/reals.h"
 
 enum { NO_TIME = -1 };
@@ -22,16 +22,20 @@ static inline int64_t time_of_ticks(int64_t ticks, int scale, int64_t seconds_pe
     return ticks < end / seconds_per_tick ? ticks * seconds_per_tick * 1000 : NO_TIME;
 }
 
-static int64_t time_of_iso_text(struct krc_bytes text)
+static bool parse_iso_text(struct krc_bytes text, int64_t *time_ms)
 {
     char copy[96];
-    int64_t time_ms;
     if (text.len >= sizeof copy)
-        return NO_TIME;
+        return false;
     memcpy(copy, text.data, text.len);
     copy[text.len] = '\0';
-    bool is_time = strlen(copy) == text.len && krc_parse_iso_time(copy, &time_ms);
-    return is_time ? time_of_ticks(time_ms, 3, 1) : NO_TIME;
+    return strlen(copy) == text.len && krc_parse_iso_time(copy, time_ms);
+}
+
+static int64_t time_of_iso_text(struct krc_bytes text)
+{
+    int64_t time_ms;
+    return parse_iso_text(text, &time_ms) ? time_of_ticks(time_ms, 3, 1) : NO_TIME;
 }
 
 /* YYYYMMDD[hhmm[ss[fff[fff]]]].  As a count, such a number would be before 1977, or after 2500. */
@@ -84,7 +88,7 @@ static int64_t time_of_numeral(const void *text, const void *end)
     return in.failed || krc_left(&in) > 0 ? NO_TIME : time_of_number(number);
 }
 
-int64_t krc_time_of_text(struct krc_bytes text)
+static int64_t time_of_text(struct krc_bytes text)
 {
     struct krc_cursor in = krc_cursor(text.data, text.len);
     struct krc_json_number number = {text, .count = text.len};
@@ -95,19 +99,37 @@ int64_t krc_time_of_text(struct krc_bytes text)
     return time_of_iso_text(text);
 }
 
-/* Connect's names say what an integer means, even without decode.connect.types. */
-static int64_t time_in_unit(int64_t ticks, const char *unit)
+/* As time_of_number.  Today's times in seconds, ms and us need no digits, because no compact date has
+ * their lengths. */
+static int64_t time_of_integer(int64_t count)
 {
-    static const char *const timestamps[] = {"timestamp_ms", "timestamp_us", "timestamp_ns"};
-    for (int i = 0; i < 3; i++)
-        if (strcmp(unit, timestamps[i]) == 0)
-            return time_of_ticks(ticks, 3 * (i + 1), 1);
-    return strcmp(unit, "date") == 0 ? time_of_ticks(ticks, 0, 86400) : NO_TIME;
+    const int64_t least_ms = INT64_C(1000000000000), least_us = 1000 * least_ms;
+    uint8_t text[24];
+    if (count >= least_ms / 1000 && count < least_ms / 10)
+        return count * 1000;
+    if (count >= least_ms && count < 10 * least_ms)
+        return count / 1000 * 1000;
+    if (count >= least_us && count < 10 * least_us)
+        return count / 1000000 * 1000;
+    return time_of_numeral(text, krc_put_decimal(text, count));
 }
 
-int64_t krc_time_of_value(const struct krc_value *value, const char *unit)
+static int64_t time_of_other_number(const struct krc_value *value)
 {
     char text[KRC_DECIMAL_TEXT_SIZE];
+    return time_of_numeral(text,
+                           value->type == KRC_VALUE_DECIMAL
+                               ? krc_put_scaled_decimal(text, value)
+                               : krc_put_real(text, value->real, value->type == KRC_VALUE_FLOAT));
+}
+
+int64_t krc_time_of_field(const struct krc_field_value *field)
+{
+    const struct krc_value *value = &field->value;
+    if (value->type == KRC_VALUE_STRING)
+        return time_of_text(value->bytes);
+    if (field->has_unit)
+        return NO_TIME;
     switch (value->type) {
     case KRC_VALUE_DATE:
         return time_of_ticks(value->integer, 0, 86400);
@@ -116,87 +138,94 @@ int64_t krc_time_of_value(const struct krc_value *value, const char *unit)
         return time_of_ticks(value->integer, value->scale, 1);
     case KRC_VALUE_INTEGER:
     case KRC_VALUE_UNSIGNED:
-        if (unit != NULL)
-            return time_in_unit(value->integer, unit);
         if (value->type == KRC_VALUE_UNSIGNED && value->integer < 0) /* nanoseconds after 2262 */
             return time_of_ticks((int64_t)((uint64_t)value->integer / 10), 8, 1);
-        return time_of_numeral(text, krc_put_decimal((uint8_t *)text, value->integer));
+        return time_of_integer(value->integer);
     case KRC_VALUE_FLOAT:
     case KRC_VALUE_DOUBLE:
-        return time_of_numeral(text,
-                               krc_put_real(text, value->real, value->type == KRC_VALUE_FLOAT));
     case KRC_VALUE_DECIMAL:
-        return time_of_numeral(text, krc_put_scaled_decimal(text, value));
-    case KRC_VALUE_STRING:
-        return krc_time_of_text(value->bytes);
+        return time_of_other_number(value);
+    case KRC_VALUE_JSON:
+        return time_of_numeral(value->bytes.data, value->bytes.data + value->bytes.len);
     default:
         return NO_TIME;
     }
 }
 
-/* ---- JSON ------------------------------------------------------------------------------------ */
+/* ---- Exact times ----------------------------------------------------------------------------- */
 
-static inline int64_t take_plain_time(struct krc_decoding *d)
+enum { NANOS_PER_SECOND = 1'000'000'000 };
+
+static struct krc_instant instant_of_ticks(int64_t ticks, int scale)
 {
-    struct krc_buffer unescaped = {0};
-    struct krc_bytes text;
-    uint8_t first = krc_json_peek(&d->in);
-    if (first >= '0' && first <= '9')
-        return time_of_number(krc_json_take_number(&d->in));
-    if (first != '"') {
-        (void)krc_json_take_value(&d->in);
-        return NO_TIME;
-    }
-    d->rc = krc_json_take_string(&d->in, &unescaped, &text, d->error);
-    int64_t time_ms = krc_decoding_ok(d) ? krc_time_of_text(text) : NO_TIME;
-    krc_buffer_free(&unescaped);
-    return time_ms;
+    int64_t per_second = 1;
+    while (scale-- > 0)
+        per_second *= 10;
+    int64_t rest = ticks % per_second;
+    return (struct krc_instant){
+        ticks / per_second - (rest < 0),
+        (int32_t)((rest < 0 ? rest + per_second : rest) * (NANOS_PER_SECOND / per_second))};
 }
 
-struct time_visitor {
-    struct krc_visitor visitor;
-    const char *unit;
+struct krc_instant krc_instant_of_value(const struct krc_value *value)
+{
+    int64_t seconds;
+    if (value->type != KRC_VALUE_DATE)
+        return instant_of_ticks(value->integer, value->scale);
+    if (__builtin_mul_overflow(value->integer, 86400, &seconds))
+        seconds = value->integer < 0 ? INT64_MIN : INT64_MAX;
+    return (struct krc_instant){.seconds = seconds};
+}
+
+/* Reads the digits after the first `skipped` ones as the fraction of a second.  A point is ignored. */
+static int32_t nanos_in(const uint8_t *p, const uint8_t *end, int skipped)
+{
+    int32_t nanos = 0;
+    for (int32_t unit = NANOS_PER_SECOND; p < end && (*p == '.' || (*p >= '0' && *p <= '9')); p++)
+        if (*p != '.' && skipped-- <= 0)
+            nanos += (*p - '0') * (unit /= 10);
+    return nanos;
+}
+
+bool krc_read_iso_instant(struct krc_bytes text, struct krc_instant *instant)
+{
+    const uint8_t *p = text.data, *end = p + text.len;
     int64_t time_ms;
-};
-
-static int visit_time(struct krc_visitor *visitor, const struct krc_value *value, krc_error *error)
-{
-    struct time_visitor *v = (struct time_visitor *)visitor;
-    (void)error;
-    v->time_ms = krc_time_of_value(value, v->unit);
-    return KRC_OK;
-}
-
-static bool keeps_type(const struct krc_visitor *visitor)
-{
-    (void)visitor;
+    if (!parse_iso_text(text, &time_ms))
+        return false;
+    while (p < end && *p != '.' && *p != ',' && *p != '[')
+        p++;
+    *instant = instant_of_ticks(time_ms, 3);
+    if (p < end && *p != '[')
+        instant->nanos = nanos_in(p + 1, end, 0);
     return true;
 }
 
-/* A text that does not fit its schema, such as an ISO time for a timestamp, is read as a text. */
-__attribute__((noinline)) static int64_t take_typed_time(struct krc_decoding *d,
-                                                         const struct krc_json_shape *shape)
+bool krc_read_instant(struct krc_bytes text, struct krc_instant *instant)
 {
-    const struct krc_cursor before = d->in;
-    const struct krc_bytes token = krc_json_take_value(&d->in);
-    struct time_visitor s = {{visit_time, .is_typed = keeps_type}, shape->unit, NO_TIME};
-    struct krc_decoding typed = {krc_cursor(token.data, token.len), &s.visitor, 1, KRC_OK,
-                                 d->error};
-    (void)krc_decode_json(&typed, shape);
-    if ((d->rc = typed.rc) < 0 || s.time_ms >= 0 || *token.data != '"')
-        return s.time_ms;
-    d->in = before;
-    return take_plain_time(d);
+    enum { COMPACT_DIGITS = sizeof "YYYYMMDDhhmmss" - 1 };
+    if (krc_read_iso_instant(text, instant))
+        return true;
+    const uint8_t *p = text.data, *end = p + text.len, *point = memchr(p, '.', text.len);
+    int64_t time_ms = time_of_text(text);
+    if (time_ms < 0 && (time_ms = time_of_numeral(p, end)) < 0)
+        return false;
+    bool is_compact = time_of_compact_date((struct krc_bytes){
+                          p, point != NULL ? (size_t)(point - p) : text.len}) == time_ms;
+    while (*p == '0' || *p == '.')
+        p++;
+    instant->seconds = time_ms / 1000;
+    instant->nanos = nanos_in(
+        p, end, is_compact ? COMPACT_DIGITS : krc_count_digits((uint64_t)instant->seconds));
+    return true;
 }
 
-static bool changes_meaning(const struct krc_json_shape *shape)
+bool krc_read_time_of_day(struct krc_bytes text, struct krc_instant *instant)
 {
-    return shape != NULL &&
-           (shape->unit != NULL || shape->kind == KRC_TYPE_DECIMAL ||
-            (shape->kind >= KRC_TYPE_DATE && shape->kind <= KRC_TYPE_LOCAL_TIMESTAMP));
-}
-
-int64_t krc_take_json_time(struct krc_decoding *d, const struct krc_json_shape *shape)
-{
-    return changes_meaning(shape) ? take_typed_time(d, shape) : take_plain_time(d);
+    char full[64] = "1970-01-01T";
+    size_t len = strlen(full);
+    if (text.len < strlen("hh:mm") || text.data[2] != ':' || text.len > sizeof full - len)
+        return false;
+    memcpy(full + len, text.data, text.len);
+    return krc_read_iso_instant((struct krc_bytes){(const uint8_t *)full, len + text.len}, instant);
 }

@@ -223,6 +223,20 @@ static void shape_scalar(const struct krc_json_parts *parts, const char *type,
     }
 }
 
+/* Its column stays a string, but conditions compare it by what it means. */
+static void shape_string(struct shaping *s, const struct krc_json_parts *parts,
+                         struct krc_json_shape *shape)
+{
+    const char *format = krc_json_text(krc_parts_keyword(parts, parts->sure, "format"));
+    const struct krc_json *symbols = krc_parts_keyword(parts, parts->sure, "enum");
+    if (format != NULL && (strcmp(format, "date-time") == 0 || strcmp(format, "date") == 0))
+        shape->string_kind = KRC_STRING_TIME;
+    else if (format != NULL && strcmp(format, "uuid") == 0)
+        shape->string_kind = KRC_STRING_UUID;
+    if (krc_json_is(symbols, KRC_JSON_ARRAY))
+        krc_shape_set_symbols(&s->builder, shape, symbols);
+}
+
 static void shape_parts(struct shaping *s, const struct krc_json_parts *parts,
                         enum type_source source, struct krc_json_shape *shape)
 {
@@ -230,6 +244,8 @@ static void shape_parts(struct shaping *s, const struct krc_json_parts *parts,
     if (type == NULL && (type = type_of_choices(parts, source)) == NULL)
         type = "";
     shape_scalar(parts, type, source, shape);
+    if (shape->kind == KRC_TYPE_STRING && !shape->takes_numbers)
+        shape_string(s, parts, shape);
     if (shape->kind != KRC_TYPE_JSON ||
         (source == BY_SURE_PARTS ? krc_parts_extend_outer(parts) : krc_parts_recur(parts)))
         return;

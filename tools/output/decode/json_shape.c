@@ -38,6 +38,12 @@ static struct krc_type *describe_json_member(const struct krc_json_shape *member
     return type->next;
 }
 
+static const char *json_symbol_at(const void *symbols, int index, int32_t *number)
+{
+    *number = index;
+    return ((const char *const *)symbols)[index];
+}
+
 /* Titles and Connect's names come and go, so all objects are versions of one type. */
 void krc_describe_json(const void *self, struct krc_types *types, struct krc_type *type)
 {
@@ -49,6 +55,8 @@ void krc_describe_json(const void *self, struct krc_types *types, struct krc_typ
         type->json_fallback_reason = KRC_ANY_VALUE;
     type->unit = shape->unit;
     type->is_of_connect = shape->is_of_connect;
+    type->string_kind = shape->string_kind;
+    type->symbols = (struct krc_symbols){shape->symbols, .at = json_symbol_at};
     if (type->kind == KRC_TYPE_DECIMAL)
         krc_describe_decimal(shape->precision, shape->scale, type);
     else
@@ -149,6 +157,26 @@ void krc_shape_from_type(struct krc_shape_builder *b, struct krc_json_shape *sha
     krc_shape_sort_fields(b, shape);
 }
 
+void krc_shape_set_symbols(struct krc_shape_builder *b, struct krc_json_shape *shape,
+                           const struct krc_json *allowed)
+{
+    const char *list = krc_json_text(allowed);
+    size_t count = 0;
+    if (shape->kind != KRC_TYPE_STRING || (list == NULL && krc_json_items(allowed) == NULL))
+        return;
+    const char **symbols = krc_arena_take(b->arena, ((size_t)allowed->count + 2) * sizeof *symbols);
+    char *rest = list != NULL ? krc_arena_text(b->arena, krc_bytes_of(list)) : NULL;
+    b->has_failed |= symbols == NULL || (list != NULL && rest == NULL);
+    while (!b->has_failed && rest != NULL)
+        symbols[count++] = strsep(&rest, ",");
+    for (const struct krc_json *item = krc_json_items(allowed); !b->has_failed && item != NULL;
+         item = item->next)
+        if (krc_json_text(item) != NULL)
+            b->has_failed =
+                (symbols[count++] = krc_arena_text(b->arena, krc_bytes_of(item->text))) == NULL;
+    shape->symbols = symbols;
+}
+
 /* Parameters are texts.  False: it is missing, or out of range. */
 static bool read_digit_count(const struct krc_json *parameters, const char *name, int32_t *count)
 {
@@ -180,6 +208,8 @@ static void set_logical_shape(struct krc_json_shape *shape, const char *name,
         shape->has_own_scale = true;
     } else if (is_integer) {
         shape->unit = krc_connect_unit(name);
+    } else if (shape->kind == KRC_TYPE_STRING) {
+        shape->string_kind = krc_connect_string_kind(name);
     }
     shape->is_of_connect |= logical != KRC_AVRO_PLAIN || shape->unit != NULL;
 }

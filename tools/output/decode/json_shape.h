@@ -24,6 +24,9 @@ struct krc_json_shape {
     /* The NUL-terminated name, if the shape describes a field. */
     struct krc_bytes name;
     const char *unit;
+    enum krc_string_kind string_kind;
+    /* The texts that a STRING allows, with a NULL after the last one; or NULL for any text. */
+    const char **symbols;
     size_t count;
     struct krc_json_shape *members;
     /* A record's fields, sorted by name. */
@@ -41,6 +44,13 @@ struct krc_json_shape {
 };
 
 extern const struct krc_json_shape krc_any_json;
+
+/* Returns whether the JSON of such a value only encodes it: a date, a time or a decimal. */
+static inline bool krc_shape_is_logical(const struct krc_json_shape *shape)
+{
+    return shape->kind == KRC_TYPE_DECIMAL ||
+           (shape->kind >= KRC_TYPE_DATE && shape->kind <= KRC_TYPE_LOCAL_TIMESTAMP);
+}
 
 /* Returns the record's field with this name, or NULL. */
 const struct krc_json_shape *krc_json_shape_field(const struct krc_json_shape *record,
@@ -77,6 +87,11 @@ void krc_shape_sort_fields(struct krc_shape_builder *b, struct krc_json_shape *r
  */
 void krc_shape_from_type(struct krc_shape_builder *b, struct krc_json_shape *shape,
                          const struct krc_type *type, int depth);
+
+/* Limits a STRING to the items of an array, or to the parts of Debezium's text with commas.  Anything
+ * else, such as NULL, sets no limit. */
+void krc_shape_set_symbols(struct krc_shape_builder *b, struct krc_json_shape *shape,
+                           const struct krc_json *allowed);
 
 /* Applies one of Connect's primitive types, such as "int32", and then a logical one with its
  * parameters.  Each may be NULL or unknown. */

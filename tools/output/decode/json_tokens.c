@@ -201,22 +201,50 @@ static struct krc_json_number without_zeros(struct krc_json_number n)
     return n;
 }
 
-/* Takes the last digit.  Before the first one, there are zeros. */
-static uint8_t take_last_digit(struct krc_bytes *digits)
+/* Removes the zeros before the first other digit, and returns how many digits are before the point. */
+static int64_t remove_leading_zeros(const struct krc_json_number *n, struct krc_bytes *digits)
 {
-    digits->len -= digits->len > 0 && digits->data[digits->len - 1] == '.';
-    return digits->len > 0 ? digits->data[--digits->len] : '0';
+    int64_t places = (int64_t)n->count + n->exponent;
+    for (*digits = n->digits; digits->len > 0 && *digits->data <= '0'; digits->len--)
+        places -= *digits->data++ == '0';
+    return places;
 }
 
-bool krc_json_same_number(struct krc_json_number a, struct krc_json_number b)
+/* After the last digit, there are zeros. */
+static int take_first_digit(struct krc_bytes *digits)
 {
-    a = without_zeros(a);
-    b = without_zeros(b);
-    bool is_same = a.count != SIZE_MAX && b.count != SIZE_MAX && a.exponent == b.exponent &&
-                   (a.is_negative == b.is_negative || a.digits.len == 0);
-    while (is_same && (a.digits.len > 0 || b.digits.len > 0))
-        is_same = take_last_digit(&a.digits) == take_last_digit(&b.digits);
-    return is_same;
+    for (; digits->len > 0; digits->data++, digits->len--)
+        if (*digits->data != '.')
+            return digits->len--, *digits->data++;
+    return '0';
+}
+
+static int compare_digit_by_digit(const struct krc_json_number *a, const struct krc_json_number *b)
+{
+    struct krc_bytes left, right;
+    int64_t left_places = remove_leading_zeros(a, &left),
+            right_places = remove_leading_zeros(b, &right);
+    int sign = left.len == 0 ? 0 : a->is_negative ? -1 : 1;
+    int other_sign = right.len == 0 ? 0 : b->is_negative ? -1 : 1;
+    if (sign != other_sign)
+        return sign - other_sign;
+    int order = (left_places > right_places) - (left_places < right_places);
+    while (order == 0 && (left.len > 0 || right.len > 0))
+        order = take_first_digit(&left) - take_first_digit(&right);
+    return sign * order;
+}
+
+int krc_json_compare_numbers(const struct krc_json_number *a, const struct krc_json_number *b)
+{
+    enum { SHORT_DIGITS = MANTISSA_DIGITS - 6 };
+    static const uint32_t powers[] = {1, 10, 100, 1000, 10000, 100000, 1000000};
+    int64_t shift = a->exponent - b->exponent;
+    if (a->count > SHORT_DIGITS || b->count > SHORT_DIGITS || llabs(shift) > 6 || a->is_negative ||
+        b->is_negative)
+        return compare_digit_by_digit(a, b);
+    uint64_t left = a->mantissa * powers[shift > 0 ? shift : 0];
+    uint64_t right = b->mantissa * powers[shift < 0 ? -shift : 0];
+    return (left > right) - (left < right);
 }
 
 static bool to_magnitude(struct krc_json_number n, uint64_t *magnitude)

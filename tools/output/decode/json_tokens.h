@@ -112,8 +112,16 @@ struct krc_json_number {
 /* Reads a number.  The caller must have skipped the blanks before it. */
 struct krc_json_number krc_json_take_number(struct krc_cursor *in);
 
-/* Compares two numbers exactly. */
-bool krc_json_same_number(struct krc_json_number a, struct krc_json_number b);
+/* Reads a text that is one number and nothing else. */
+static inline bool krc_json_read_number(struct krc_bytes text, struct krc_json_number *number)
+{
+    struct krc_cursor in = krc_cursor(text.data, text.len);
+    *number = krc_json_take_number(&in);
+    return !in.failed && krc_left(&in) == 0 && number->count != SIZE_MAX;
+}
+
+/* Compares two such numbers exactly, as memcmp compares bytes. */
+int krc_json_compare_numbers(const struct krc_json_number *a, const struct krc_json_number *b);
 
 /* Whether `real`, printed with as many digits, is the same number. */
 bool krc_json_is_kept(const struct krc_json_number *number, double real);

@@ -10,7 +10,7 @@
 
 /* The symbol under which the module exports its function table.  Raise the number when this header,
  * or one of the two headers that it includes, changes. */
-#define KRC_PROTOBUF_SYMBOL "krc_protobuf_5"
+#define KRC_PROTOBUF_SYMBOL "krc_protobuf_6"
 
 struct krc_proto_pool;    /* a file and its imports; it owns their messages */
 struct krc_proto_message; /* a type of message */

@@ -12,11 +12,13 @@
 #include "output/decode/json_document.h"
 #include "output/decode/json_omissions.h"
 #include "output/decode/json_schema.h"
+#include "output/decode/json_search.h"
 #include "output/decode/json_values.h"
 #include "output/decode/pack.h"
 #include "output/decode/protobuf.h"
 #include "output/decode/schema_file.h"
 #include "output/decode/schema_text.h"
+#include "output/decode/value_search.h"
 #include "util/cleanup.h"
 
 void krc_field_decoder_note_once(struct krc_field_decoder *d, enum krc_field_decoder_note which,
@@ -171,18 +173,15 @@ static void decode_bare_avro(struct krc_decode_task *t)
         krc_decode_avro(&t->d, t->rule->schema, 0);
 }
 
-/* JSON without a schema is still a value. */
-static const void *find_json_shape(struct krc_decode_task *t)
+/* Takes the frame.  Returns the file's or the registry's schema, or NULL if only an envelope can have
+ * one.  JSON without a schema is still a value. */
+static const struct krc_json_shape *find_declared_shape(struct krc_decode_task *t)
 {
     const struct krc_json_shape *shape = t->rule->schema;
     take_frame(t);
-    if (shape != NULL || !krc_decoding_ok(&t->d))
+    if (t->rule->row->schema != KRC_SCHEMA_IN_REGISTRY || !krc_decoding_ok(&t->d) ||
+        t->frame.kind == KRC_ID_NONE || t->frame.kind >= KRC_ID_FINGERPRINT)
         return shape;
-    if (t->frame.kind == KRC_ID_NONE || t->frame.kind >= KRC_ID_FINGERPRINT) {
-        t->d.rc = krc_envelope_open(t->decoder->envelopes, t->topic, &t->d.in, &shape, &t->passing,
-                                    t->d.error);
-        return shape;
-    }
     shape = ask_catalog(t);
     if (t->d.rc != KRC_E_CORRUPT)
         return shape;
@@ -190,6 +189,15 @@ static const void *find_json_shape(struct krc_decode_task *t)
     krc_field_decoder_note_once(t->decoder, KRC_NOTE_NO_JSON_SCHEMA, t->d.error->message);
     t->d.rc = KRC_OK;
     return &krc_any_json;
+}
+
+static const void *find_json_shape(struct krc_decode_task *t)
+{
+    const struct krc_json_shape *shape = find_declared_shape(t);
+    if (shape == NULL && krc_decoding_ok(&t->d))
+        t->d.rc = krc_envelope_open(t->decoder->envelopes, t->topic, &t->d.in, &shape, &t->passing,
+                                    t->d.error);
+    return shape;
 }
 
 static void note_omissions(const struct krc_decode_task *t, struct krc_json_omissions *omissions)
@@ -296,15 +304,29 @@ bool krc_rule_has_fields(const struct krc_decode_rule *rule)
     return rule->row != NULL && rule->row->decode != decode_string;
 }
 
+static void search_values(struct krc_decode_task *t, struct krc_field_search *search)
+{
+    struct krc_value_search values;
+    krc_value_search_begin(&values, search);
+    t->d.visitor = &values.visitor;
+    t->rule->row->decode(t);
+    t->d.visitor = NULL;
+}
+
+/* Where an envelope's payload becomes the columns, a path names them first. */
 void krc_rule_search(struct krc_decode_task *t, struct krc_field_search *search)
 {
-    if (t->rule->row->decode != decode_typed_json) {
-        t->rule->row->decode(t);
+    const struct krc_decode_type *row = t->rule->row;
+    if (row->decode != decode_json && row->decode != decode_typed_json) {
+        search_values(t, search);
         return;
     }
-    const struct krc_json_shape *shape = find_json_shape(t);
+    const struct krc_json_shape *shape = find_declared_shape(t);
     if (krc_decoding_ok(&t->d))
-        t->d.rc = krc_search_json(search, krc_decoding_take_rest(&t->d), shape, t->d.error);
+        t->d.rc = krc_search_json(search, krc_decoding_take_rest(&t->d), shape,
+                                  row->schema == KRC_SCHEMA_IN_REGISTRY ? KRC_ROOT_IS_PAYLOAD
+                                                                        : KRC_ROOT_IS_ENVELOPE,
+                                  t->d.error);
 }
 
 /* Of a type without a schema, by its name. */

@@ -83,7 +83,7 @@ bool krc_rule_has_fields(const struct krc_decode_rule *rule);
 int krc_rule_set(struct krc_field_decoder *decoder, struct krc_decode_rule *rule, const char *text,
                  krc_error *error) KRC_MUST_USE;
 
-/* Reads the data as the rule's `decode` does, but only for the search, which is the task's visitor. */
+/* Reads the data as the rule's `decode` does, but only for a search.  The task has no visitor. */
 void krc_rule_search(struct krc_decode_task *t, struct krc_field_search *search);
 
 /* Adapts the rule to an existing output.  `begun` starts with the output's stored setting. */

@@ -13,7 +13,7 @@ struct krc_sightings {
     /* The paths that some record has, and those that some record does not have.  A null on the way
      * to a field shows neither. */
     _Atomic(uint64_t) present, absent;
-    atomic_bool has_readable, has_envelope;
+    atomic_bool has_readable;
 };
 
 /* Notes what the finder has found at this path. */

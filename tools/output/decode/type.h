@@ -6,6 +6,7 @@
 
 #include "base/arena.h"
 #include "base/buffer.h"
+#include "output/decode/visitor.h"
 
 /*
  * The kinds of types; stores save them by these names.  NOTHING: no schema was seen yet.  JSON
@@ -43,6 +44,14 @@ enum krc_json_fallback_reason {
     KRC_ANY_FIELDS
 };
 
+/* The texts that an enum allows.  They belong to its schema. */
+struct krc_symbols {
+    const void *self; /* NULL: the type is not an enum */
+    /* Returns the symbol with this index, and sets its number.  Returns NULL after the last one. */
+    const char *(*at)(const void *self, int index, int32_t *number);
+    bool is_open; /* a value may have any other number */
+};
+
 /* A LIST has one member, and so has a MAP, whose keys are strings.  A RECORD has at least one.  A
  * union is a RECORD whose members are branches. */
 struct krc_type {
@@ -71,6 +80,9 @@ struct krc_type {
      * 1.  Otherwise 0. */
     uint32_t variant_of;
     const char *unit; /* what undecoded integers or bytes mean, such as "time_us"; or NULL */
+    /* Only conditions use these two; they are neither merged nor stored. */
+    enum krc_string_kind string_kind;
+    struct krc_symbols symbols;
 };
 
 #define KRC_EACH_TYPE(member, of) \

@@ -69,6 +69,23 @@ enum krc_value_dialect {
     KRC_DIALECT_PYTHON,
 };
 
+/* What a schema says about a string, beyond that it is text. */
+enum krc_string_kind {
+    KRC_STRING_PLAIN,
+    KRC_STRING_SYMBOL, /* of an enum whose symbols have numbers */
+    KRC_STRING_UUID,
+    KRC_STRING_TIME, /* in ISO 8601 */
+};
+
+/* What only the schema knows of the next value.  A visitor that reads the hints also clears them. */
+struct krc_value_hints {
+    const char *unit;                /* of an integer or of bytes, as in struct krc_type */
+    const struct krc_value *meaning; /* the date, time or decimal that a RECORD stands for */
+    enum krc_string_kind string_kind;
+    int32_t symbol_number;
+    bool is_in_union; /* a RECORD only names the branch of a union */
+};
+
 struct krc_json_shape;
 struct krc_writer_schema;
 
@@ -98,11 +115,10 @@ struct krc_visitor {
     int (*visit_fields)(struct krc_visitor *visitor, const struct krc_value *values, size_t count,
                         krc_error *error);
     enum krc_value_dialect dialect;
-    /* Avro's decoder announces here what only the schema knows of the next value: the unit of an
-     * integer (as in struct krc_type), and that a RECORD only names the branch of a union.  A visitor
-     * that reads them also clears them. */
-    const char *unit;
-    bool is_in_union;
+    struct krc_value_hints hints;
+    /* Protobuf gives its hints only on request.  It then also begins each message with the declared
+     * defaults of its fields, during which `is_at_default` is set. */
+    bool reads_hints, is_at_default;
 };
 
 /* The most for any record.  A consumer's Protobuf may always use all of it, because each absent field

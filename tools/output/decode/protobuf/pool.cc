@@ -128,6 +128,9 @@ void sort_fields(krc_proto_message &message)
     std::sort(message.by_number.begin(), message.by_number.end(), is_before);
     message.without_presence = message.by_number;
     std::erase_if(message.without_presence, [](const auto *field) { return field->has_presence; });
+    message.with_default = message.by_number;
+    std::erase_if(message.with_default,
+                  [](const auto *field) { return !field->descriptor->has_default_value(); });
 }
 
 } // namespace

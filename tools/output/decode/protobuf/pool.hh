@@ -56,6 +56,7 @@ struct krc_proto_message {
     };
     std::vector<Field> fields;
     std::vector<const Field *> by_number, without_presence; /* both sorted */
+    std::vector<const Field *> with_default;                /* that the schema declares */
     bool is_in_order;                                       /* `fields` is sorted, too */
 
     const pb::Message &prototype() const;

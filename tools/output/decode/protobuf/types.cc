@@ -51,6 +51,25 @@ krc_type_kind kind_of(const krc_proto_message &message)
     }
 }
 
+/* An alias is never a field's text, so the symbol stands in for it. */
+const char *symbol_at(const void *self, int index, int32_t *number)
+{
+    const auto *symbols = static_cast<const pb::EnumDescriptor *>(self);
+    if (index >= symbols->value_count())
+        return nullptr;
+    *number = symbols->value(index)->number();
+    return symbols->FindValueByNumber(*number)->name().data();
+}
+
+void describe_scalar(const Field &field, krc_type *type)
+{
+    type->kind = kind_of(field.descriptor);
+    if (field.descriptor->enum_type() == nullptr)
+        return;
+    type->string_kind = KRC_STRING_SYMBOL;
+    type->symbols = {field.descriptor->enum_type(), symbol_at, !field.is_closed};
+}
+
 /* A message, and those that it is part of. */
 struct Nesting {
     krc_nest_fn *nest;
@@ -87,7 +106,7 @@ struct Nesting {
         if (type != nullptr && item.message != nullptr)
             Nesting{nest, types, *item.message, this}.describe(type, depth);
         else if (type != nullptr)
-            type->kind = kind_of(item.descriptor);
+            describe_scalar(item, type);
     }
 };
 

@@ -121,6 +121,17 @@ krc_value time_of(const Node &n)
     return value_of(KRC_VALUE_TIME, ticks, 9);
 }
 
+/* For a date, a time or a decimal.  The bytes of a decimal are kept in `unscaled`. */
+krc_value logical_value_of(const Node &n, std::string &unscaled)
+{
+    if (n.type.form != Form::DECIMAL)
+        return n.type.form == Form::DATE ? date_of(n) : time_of(n);
+    unscaled = n.has(n.at(0)) ? n.text(0) : std::string(1, '\0');
+    n.require(!unscaled.empty() && unscaled.size() <= KRC_DECIMAL_BYTES_MAX &&
+              n.int32(2) >= -KRC_DECIMAL_SCALE_MAX && n.int32(2) <= KRC_DECIMAL_SCALE_MAX);
+    return value_of(KRC_VALUE_DECIMAL, unscaled, n.int32(2));
+}
+
 } // namespace
 
 std::string text_of(const krc_value &integer)
@@ -205,13 +216,14 @@ Node Walk::parse_part(const krc_proto_message &type, std::string_view bytes, int
 void Walk::symbol(const pb::EnumDescriptor *type, int number) const
 {
     if (type->full_name() == "google.protobuf.NullValue")
-        visit(value_of(KRC_VALUE_NULL));
-    else if (const pb::EnumValueDescriptor *known = type->FindValueByNumber(number))
-        visit(value_of(KRC_VALUE_STRING, known->name()));
-    else if (is_typed())
-        visit(value_of(KRC_VALUE_STRING, std::to_string(number)));
-    else
-        visit(value_of(KRC_VALUE_INTEGER, number));
+        return visit(value_of(KRC_VALUE_NULL));
+    const pb::EnumValueDescriptor *known = type->FindValueByNumber(number);
+    if (known == nullptr)
+        return is_typed() ? visit(value_of(KRC_VALUE_STRING, std::to_string(number)))
+                          : visit(value_of(KRC_VALUE_INTEGER, number));
+    visitor->hints.string_kind = KRC_STRING_SYMBOL;
+    visitor->hints.symbol_number = number;
+    visit(value_of(KRC_VALUE_STRING, known->name()));
 }
 
 void Walk::long_integer(const krc_value &value) const
@@ -241,6 +253,7 @@ bool Walk::timestamp_text(int64_t seconds, int nanos) const
     put_before(text + 29, nanos);
     size_t end = nanos == 0 ? 19 : nanos % 1'000'000 == 0 ? 23 : nanos % 1000 == 0 ? 26 : 29;
     text[end] = 'Z';
+    visitor->hints.string_kind = KRC_STRING_TIME;
     visit(value_of(KRC_VALUE_STRING, std::string_view(text, end + 1)));
     return true;
 }
@@ -327,9 +340,32 @@ void Walk::begin_record(const std::string *type_url) const
     }
 }
 
+/* A field that the message has is visited again, and the last one counts. */
+void Walk::declared_defaults(const krc_proto_message &type, int depth)
+{
+    if (!visitor->reads_hints)
+        return;
+    spend(type.with_default.size() * sizeof(int64_t));
+    visitor->is_at_default = true;
+    for (const Field *each : type.with_default) {
+        visit(value_of(KRC_VALUE_FIELD, each->name, each->index));
+        item({type, type.prototype(), depth}, *each, -1);
+    }
+    visitor->is_at_default = false;
+}
+
+void Walk::logical_record(const Node &n)
+{
+    std::string unscaled;
+    const krc_value meaning = logical_value_of(n, unscaled);
+    visitor->hints.meaning = &meaning;
+    record(n, true);
+}
+
 void Walk::record(const Node &n, bool with_defaults, const std::string *type_url)
 {
     begin_record(type_url);
+    declared_defaults(n.type, n.depth);
     if (type_url != nullptr && n.type.form >= Form::WRAPPER && n.type.form <= Form::JSON) {
         visit(value_of(KRC_VALUE_FIELD, "value"));
         message(n);
@@ -377,7 +413,8 @@ void Walk::canonical(const Node &n)
                 return field(n, each);
         return visit(value_of(KRC_VALUE_NULL));
     default:
-        return record(n, is_for_consumer());
+        return n.type.form >= Form::DATE && visitor->reads_hints ? logical_record(n)
+                                                                 : record(n, is_for_consumer());
     }
 }
 
@@ -389,14 +426,10 @@ void Walk::typed(const Node &n)
     case Form::TIMESTAMP:
         return visit(timestamp_of(n.seconds(), n.int32(1)));
     case Form::DATE:
-        return visit(date_of(n));
     case Form::TIME:
-        return visit(time_of(n));
     case Form::DECIMAL: {
-        std::string unscaled = n.has(n.at(0)) ? n.text(0) : std::string(1, '\0');
-        n.require(!unscaled.empty() && unscaled.size() <= KRC_DECIMAL_BYTES_MAX &&
-                  n.int32(2) >= -KRC_DECIMAL_SCALE_MAX && n.int32(2) <= KRC_DECIMAL_SCALE_MAX);
-        return visit(value_of(KRC_VALUE_DECIMAL, unscaled, n.int32(2)));
+        std::string unscaled;
+        return visit(logical_value_of(n, unscaled));
     }
     default:
         return record(n, true);

@@ -110,6 +110,10 @@ struct Walk {
     {
         return is_for_consumer() || is_typed();
     }
+    bool gives_hints() const
+    {
+        return visitor->reads_hints && !is_typed();
+    }
     void visit(const krc_value &value) const;
     Node parse(const krc_proto_message &type, std::string_view bytes, int depth);
     Node parse_part(const krc_proto_message &type, std::string_view bytes, int depth);
@@ -125,6 +129,8 @@ struct Walk {
     bool timestamp_text(int64_t seconds, int nanos) const;
     void uninterpreted(const Node &n);
     void begin_record(const std::string *type_url) const;
+    void declared_defaults(const krc_proto_message &type, int depth);
+    void logical_record(const Node &n);
     void record(const Node &n, bool with_defaults, const std::string *type_url = nullptr);
     void field(const Node &n, const Field &field);
     void map(const Node &n, const Field &field);

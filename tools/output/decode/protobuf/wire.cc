@@ -287,6 +287,8 @@ void Walk::plain_record(const krc_proto_message &type, Wire wire, int depth)
     Place defaulted = has_defaults() ? type.without_presence.begin() : end;
     spend(static_cast<size_t>(end - defaulted) * sizeof(int64_t));
     visit(value_of(KRC_VALUE_RECORD));
+    if (!type.with_default.empty())
+        declared_defaults(type, depth);
     for (wire.next(); wire.tag != 0 || defaulted != end;) {
         if (defaulted != end && (wire.tag == 0 || (*defaulted)->number < wire.number())) {
             Wire none{};
@@ -313,6 +315,7 @@ void Walk::reordered_record(const krc_proto_message &type, Wire wire, int depth)
             start = wire;
     }
     visit(value_of(KRC_VALUE_RECORD));
+    declared_defaults(type, depth);
     for (const Field &each : type.fields)
         if (Wire &start = starts[each.index];
             start.tag != 0 || (with_defaults && !each.has_presence))
@@ -324,7 +327,7 @@ void Walk::reordered_record(const krc_proto_message &type, Wire wire, int depth)
 bool Walk::has_shortcut(const krc_proto_message &type) const
 {
     if (is_for_consumer() || is_for_json())
-        return type.form < Form::DURATION || type.form > Form::JSON;
+        return type.form < Form::DURATION || (type.form > Form::JSON && !gives_hints());
     if (is_typed())
         return type.form == Form::FIELDS || type.form == Form::TIMESTAMP;
     return type.form == Form::FIELDS && type.is_in_order;
