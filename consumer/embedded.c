@@ -101,6 +101,8 @@ static int open_embedded(krc **out, const krc_config *config, struct uv_loop_s *
     if (config->log_dir_count > 0)
         return krc_fail(error, KRC_E_INVALID,
                         "log directories are read with krc_poll, not in an event loop");
+    if (krc_has_filter(config))
+        return krc_refuse_filter(error);
     KRC_TRY(krc_open_handle(out, config, loop, iterate, error));
     (*out)->is_embedded = true;
     (*out)->callbacks = *callbacks;

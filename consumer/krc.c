@@ -54,6 +54,18 @@ static int check_properties(krc *handle, krc_error *error)
     return KRC_OK;
 }
 
+bool krc_has_filter(const krc_config *config)
+{
+    return *krc_config_text(config, "record.filter") != '\0';
+}
+
+KRC_COLD int krc_refuse_filter(krc_error *error)
+{
+    return krc_fail(error, KRC_E_INVALID,
+                    "a consumer cannot apply record.filter: remove it, and select the records in "
+                    "your program");
+}
+
 int krc_open_handle(krc **out, const krc_config *config, struct uv_loop_s *loop,
                     bool (*iterate)(void *handle), krc_error *error)
 {
@@ -69,6 +81,7 @@ int krc_open_handle(krc **out, const krc_config *config, struct uv_loop_s *loop,
     handle->last_assigned = &handle->assigned;
     handle->pace.records_max = config->max_poll_records;
     handle->merger.records = config->merge_records;
+    handle->has_unapplied_filter = krc_has_filter(config);
     handle->config = krc_config_copy(config);
     handle->codecs = krc_codecs_new();
     handle->event_capacity = KRC_EVENTS_KEPT;

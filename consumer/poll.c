@@ -405,6 +405,8 @@ static int poll_once(krc *handle, int timeout_ms, krc_batch **out)
         return krc_fail(&handle->error, KRC_E_STATE,
                         "cannot poll a consumer that has been used with krc_read: use only one of "
                         "the two");
+    if (handle->has_unapplied_filter && out != NULL)
+        return krc_refuse_filter(&handle->error);
     if (!handle->has_polled && out != NULL)
         begin_polling(handle);
     int rc = await_batch(handle, timeout_ms, out, &error);

@@ -420,7 +420,8 @@ KRC_API int krc_arrow_preview(krc_arrow *arrow, const struct krc_batch_info *inf
  *   - KRC_E_CORRUPT with the kind KRC_KIND_UNUSABLE_SCHEMA: the same for a record whose schema id
  *     avro:FILE does not accept.
  *
- * With "arrow.strict=false", neither is an error.
+ * With "arrow.strict=false", neither is an error.  If you poll for the batches yourself, set
+ * "record.filter" only for the builder, because krc_poll refuses it.
  */
 KRC_API int krc_arrow_add(krc_arrow *arrow, const struct krc_batch_info *info, const uint8_t *data,
                           const struct krc_record_spans *spans, krc_error *error) KRC_MUST_USE;

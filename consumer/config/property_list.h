@@ -342,12 +342,12 @@ enum { KRC_PROPERTY_GROUPS(P_GROUP_CONSTANT) P_GROUP_COUNT };
         "The maximum delay before krc reconnects to a broker."), \
     P_MS(P_NETWORK, "reconnect.backoff.ms", "50", reconnect_backoff_ms, 0, INT64_MAX, \
         "The initial delay before krc reconnects to a broker. It doubles with each failure."), \
-    P_KEPT(P_TOOLS(P_READING), "record.filter", "key=K&header=N=V&grep=T&where=PATH=T", "", \
-        "Selects the records that krc read and replays output (--key, --header, --grep, " \
-        "--where). %XX stands for any byte. krc_next still returns all records."), \
+    P_KEPT(P_TOOLS(P_READING), "record.filter", "key=K&header=N=V&grep=T&where=CONDITION", "", \
+        "Selects the records of krc read, replays and Arrow tables (--key, --header, --grep, " \
+        "--where). %XX stands for any byte. A call that would return unfiltered records fails."), \
     P_FLAG(P_TOOLS(P_READING), "record.filter.check.paths", "true", checks_filter_paths, \
-        "Takes a path of --where that no record has for a misspelling, and refuses a new " \
-        "output. Set it to false for a field that only future records will have."), \
+        "Treats a path of --where that no record has, or a text that no schema allows, as a " \
+        "mistake. Set it to false for a field or a symbol that only future records will have."), \
     P_MS(P_NETWORK, "request.timeout.ms", "30000", request_timeout_ms, 0, INT32_MAX, \
         "A request fails, and its connection is closed, if nothing arrives for this long. A " \
         "response that keeps arriving at 64 kbit/s or more may take longer."), \

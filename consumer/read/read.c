@@ -85,6 +85,8 @@ KRC_COLD static int begin_reading(krc *handle, krc_error *error)
 KRC_COLD static int check_reading(krc *handle, krc_error *error)
 {
     struct krc_record_reader *reader = &handle->reader;
+    if (handle->has_unapplied_filter)
+        return krc_refuse_filter(error);
     if (reader->hooks == NULL)
         KRC_TRY(begin_reading(handle, error));
     bool stores_by_hand = handle->config->stores_offsets_by_hand;

@@ -7,7 +7,7 @@ import contextlib
 import ctypes
 from array import array
 from collections.abc import Callable
-from typing import Any, overload
+from typing import Any, NoReturn, overload
 
 from . import _native, errors
 from ._arrow import Builder, schema_error_of
@@ -134,7 +134,8 @@ class Batch(BatchBase):
             if error.kind is errors.SchemaError.kind:
                 raise schema_error_of(error) from None
             raise
-        for record in (one for one in self if one.offset == offset):  # a bad one raises here
+        records = BatchBase.__iter__(self)  # also of an UnfilteredBatch
+        for record in (one for one in records if one.offset == offset):  # a bad one raises here
             for name, decode in (b"key", record.decoded_key), (b"value", record.decoded_value):
                 if lib.krc_config_get(builder.config.pointer, b"decode." + name) != b"bytes":
                     decode()
@@ -147,3 +148,20 @@ class Batch(BatchBase):
         spans = ctypes.cast(address(self._rows), ctypes.POINTER(_native.RecordSpans))
         with builder.lock:
             call(function, builder.pointer, info, self._bytes, spans)
+
+
+class UnfilteredBatch(Batch):
+    """A batch of a consumer with "record.filter".  Only its conversion to Arrow applies the filter."""
+
+    __slots__ = ()
+
+    def _refuse(self, *_arguments: object, **_named: object) -> NoReturn:
+        raise errors.InvalidError(
+            "this call would ignore record.filter: use pyarrow.table(batch) or krc.read(), or "
+            "remove the property and select the records in your program")
+
+    __iter__ = offsets = timestamps_ms = keys = values = key_bytes = value_bytes = _refuse
+    decoded_keys = decoded_values = _refuse
+
+    def __getitem__(self, index: int | slice) -> Any:
+        return super().__getitem__(index) if isinstance(index, slice) else self._refuse()

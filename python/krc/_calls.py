@@ -1,11 +1,12 @@
 """Calls into libkrc: checked arguments, results as Python values, and Ctrl-C."""
+import contextlib
 import ctypes
 import functools
 import logging
 import os
 import re
 import threading
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
 from . import _native, errors
@@ -248,6 +249,15 @@ class Config:
 
     def has(self, name: str) -> bool:
         return bool(lib.krc_config_get(self.pointer, text(name)))
+
+    @contextlib.contextmanager
+    def without(self, name: str) -> Iterator[None]:
+        """Empties a property meanwhile."""
+        if value := lib.krc_config_get(self.pointer, text(name)):
+            call(lib.krc_config_set, self.pointer, text(name), b"")
+        yield
+        if value:
+            call(lib.krc_config_set, self.pointer, text(name), value)
 
     @functools.cached_property
     def reads_bucket(self) -> bool:

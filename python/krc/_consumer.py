@@ -90,7 +90,8 @@ class Consumer(Handle):
         config.on_registry_failure = on_registry_failure
         if token is not None:
             config.set_token(token)
-        super().__init__(config, lib.krc_open, lib.krc_close)
+        with config.without("record.filter"):  # the batches enforce it, and libkrc's polls would fail
+            super().__init__(config, lib.krc_open, lib.krc_close)
         self._builder = Builder(self._config)
         self.__reader.bind(self, self._event, self._builder)
         if lib.krc_config_get(config.pointer, b"work.between.polls").lower() == b"true":

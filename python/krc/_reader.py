@@ -10,7 +10,7 @@ import select
 from . import _native, errors
 from ._arrow import Builder
 from ._backlog import Backlog
-from ._batch import Batch, decoders_of
+from ._batch import Batch, UnfilteredBatch, decoders_of
 from ._calls import text
 from ._handle import Handle
 from ._lists import ReaderBase
@@ -32,7 +32,8 @@ class Reader(ReaderBase):
         self._has_cluster = self._config.has("bootstrap.servers")
         shared = self._handle, event, self._config.flag, self._config.is_busy
         decoders = decoders_of(self._config)
-        self._bind(tuple(map(ctypes.addressof, shared)), consumer._lock, Batch, builder, decoders)
+        batches = UnfilteredBatch if self._config.has("record.filter") else Batch
+        self._bind(tuple(map(ctypes.addressof, shared)), consumer._lock, batches, builder, decoders)
 
     def fetched_of(self, topic: str, partition: int) -> int:
         """libkrc's newest batch if it is of this partition, or else 0."""

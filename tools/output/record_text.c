@@ -142,6 +142,7 @@ int krc_text_begin(krc_text *text, krc *handle, const char *columns, krc_error *
 {
     struct krc_field_decoder_owner owner = {handle->config, krc_note_kind, .arg = handle};
     text->handle = handle;
+    handle->has_unapplied_filter = false;
     KRC_TRY(krc_field_decoder_open(&text->decoder, &owner, error));
     KRC_TRY(krc_field_decoder_use_store(text->decoder, handle->store, error));
     KRC_TRY(krc_selection_new(&text->selection, &owner, text->decoder, error));

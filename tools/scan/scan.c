@@ -102,6 +102,7 @@ static int await_batch(struct krc_scan *scan, krc_batch **batch, krc_error *fail
     int64_t timeout_ms =
         scan->timeout_ms != 0 ? scan->timeout_ms : scan->handle->config->api_timeout_ms;
     int64_t began_ms = krc_loop_now_ms(), left_ms = timeout_ms;
+    scan->handle->has_unapplied_filter = false; /* a tool knows which records it wants */
     while (!has_ended(scan)) {
         int most_ms = scan->ops->idle != NULL || scan->ops->expects_deletions ? IDLE_MS : INT32_MAX;
         int rc = krc_poll(scan->handle, timeout_ms < 0 ? most_ms : (int)krc_least(left_ms, most_ms),

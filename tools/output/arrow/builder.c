@@ -298,13 +298,23 @@ static bool is_full(const struct krc_column *row)
     return size_in_arrow(row, row[1].rows) >= ARRAY_BYTES;
 }
 
+/* A builder with a filter may read a consumer that has one, but the application still may not. */
+static int poll_for_builder(const krc_arrow *a, krc *consumer, int timeout_ms, krc_batch **batch)
+{
+    bool has_filter = consumer->has_unapplied_filter;
+    consumer->has_unapplied_filter = has_filter && a->selection == NULL;
+    int rc = krc_poll(consumer, timeout_ms, batch);
+    consumer->has_unapplied_filter = has_filter;
+    return rc;
+}
+
 int krc_arrow_fill(krc_arrow *a, krc *consumer, int timeout_ms, krc_error *error)
 {
     int64_t end_ms = krc_monotonic_ms() + timeout_ms, left_ms = timeout_ms;
     KRC_TRY(fix_columns(a, error));
     for (; left_ms >= 0 && !is_full(a->rows.columns); left_ms = end_ms - krc_monotonic_ms()) {
         krc_batch *batch;
-        int rc = krc_poll(consumer, (int)left_ms, &batch);
+        int rc = poll_for_builder(a, consumer, (int)left_ms, &batch);
         if (rc <= 0)
             return krc_return(rc, krc_last_error(consumer), error);
         a->consumer = consumer;
