@@ -1084,9 +1084,9 @@ struct krc_group_metadata {
 /*
  * Gets the member's current metadata.  Call it for each transaction.  The strings are valid until
  * the next call of this function, or krc_close.  From the first call on, krc leaves the offsets to
- * the producer: it no longer renews them, and commits finished records only if you ask, or if commits
- * are automatic.  Before a partition's first record, it still stores a start that "latest" has
- * chosen, or the step over a loss.  The call may wait for such a commit.
+ * the producer: it no longer renews them, and commits finished records only if you ask, or if you
+ * have set "enable.auto.commit" to true.  Before a partition's first record, it still stores a
+ * start that "latest" has chosen, or the step over a loss.  The call may wait for such a commit.
  *   - KRC_E_STATE: no group was joined.
  *   - KRC_E_FENCED: the consumer is currently not a member.
  */
