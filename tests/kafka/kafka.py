@@ -94,7 +94,8 @@ class Server:
             return start(*command, stdin=subprocess.DEVNULL, stdout=output, stderr=output)
 
     def ready(self):
-        wait_until("a server that listens", self.listening)
+        """Several JVMs that start at once on a busy machine can take minutes."""
+        wait_until("a server that listens", self.listening, 5 * PATIENCE)
 
     def running(self):
         return self.process is not None and self.process.poll() is None
