@@ -11,8 +11,10 @@ import signal
 import subprocess
 import tempfile
 from contextlib import contextmanager
+from datetime import UTC, datetime
 from pathlib import Path
 
+import pandas
 import pytest
 from altered import (
     OLD_ROWS,
@@ -99,7 +101,7 @@ def insert_and_select(database, table, is_altered):
     return json.loads(database.run(sql))
 
 
-def add_connector(connect, database):
+def add_connector(connect, database, **more):
     config = {
         "connector.class": "io.debezium.connector.postgresql.PostgresConnector",
         "database.hostname": "127.0.0.1",
@@ -111,7 +113,7 @@ def add_connector(connect, database):
         "key.converter": JSON,
         "value.converter": JSON,
     }
-    connect.call("PUT", "/connectors/shop/config", config)
+    connect.call("PUT", "/connectors/shop/config", config | more)
     streaming = "SELECT 1 FROM pg_stat_replication WHERE state = 'streaming'"
     wait_until("Debezium", lambda: database.run(streaming), patience=5 * PATIENCE)
 
@@ -180,6 +182,58 @@ def test_spark_merges_all_but_widened_columns(archives):
 def test_spark_widens_by_the_newest_file(archives):
     selected, work = archives
     assert_tables(selected, read_with("spark4_by_newest", work / "continued"))
+
+
+# By table: the type of its column sold_at, and whether the database logs whole rows.
+SALES = {
+    "local": ("timestamp NOT NULL", False),
+    "zoned": ("timestamptz NOT NULL", False),
+    "days": ("date NOT NULL", False),
+    "optional": ("timestamp", False),
+    "automatic": ("timestamptz NOT NULL DEFAULT now()", False),
+    "whole": ("timestamp NOT NULL", True),
+}
+
+
+@pytest.fixture(scope="module", params=["true", "false"], ids="schemas={}".format)
+def sales(request, tmp_path_factory):
+    """A broker with an insert, a delete and a tombstone of each table in SALES."""
+    work = tmp_path_factory.mktemp("sales")
+    try:
+        with (
+            postgres() as database,
+            Broker(f"{work}/broker", more="auto.create.topics.enable=true\n") as broker,
+            Connect(work / "connect", broker.bootstrap, libs="debezium") as connect,
+        ):
+            for table, (column, is_whole) in SALES.items():
+                database.run(f"CREATE TABLE {table} (id integer PRIMARY KEY, sold_at {column})")
+                database.run(f"ALTER TABLE {table} REPLICA IDENTITY FULL" * is_whole)
+            add_connector(connect, database, **{"value.converter.schemas.enable": request.param})
+            for table in SALES:
+                database.run(f"INSERT INTO {table} VALUES (1, '2023-11-13'); DELETE FROM {table}")
+            count = 3 * len(SALES)
+            wait_until("all rows", lambda: sum(map(len, records_of(broker).values())) == count, 300)
+            yield broker, request.param == "true"
+    finally:
+        end_all()
+
+
+@pytest.mark.parametrize("table", SALES)
+def test_the_guides_time_fields(sales, table, tmp_path):
+    (broker, has_schemas), topic = sales, f"shop.public.{table}"
+    paths = "value.after.sold_at,value.before.sold_at,value.source.ts_ms"
+    replay = "replay", "-q", "-b", broker.bootstrap, "-t", topic, "--to", tmp_path / "out"
+    replay += "--format=parquet", *DECODE, "--partition-by=day", "--time-field"
+    krc(*replay, paths.replace("sold_at", "soldat"), status=2)
+    if table == "days" and not has_schemas:  # nothing says that the number counts days
+        assert b"usable time" in krc(*replay, paths, status=2).stderr
+        return
+    assert not krc(*replay, paths).stderr
+    rows = pandas.read_parquet(tmp_path / "out" / topic).sort_values("offset")
+    today = f"{datetime.now(UTC):%F}"
+    inserted, deleted, tombstone = map(str, rows["dt"])
+    assert inserted == "2023-11-13" and "2024" < tombstone <= today
+    assert deleted == "2023-11-13" if SALES[table][1] else "2024" < deleted <= tombstone
 
 
 def test_a_follower_outlives_the_registry_while_it_reads_ahead(topic):

@@ -167,11 +167,11 @@ def test_each_record_is_in_the_directory_of_its_time(tmp_path, by, pattern):
         rows = by_pyarrow([path])
         assert rows == sorted(rows, key=lambda row: row["offset"])
         for time in {records[row["offset"]].timestamp for row in rows}:
-            directory = ("=__HIVE_DEFAULT_PARTITION__" if time in unusable else
-                         datetime.fromtimestamp(time // 1000, timezone.utc).strftime(pattern))
+            seconds = 0 if time in unusable else time // 1000
+            directory = datetime.fromtimestamp(seconds, timezone.utc).strftime(pattern)
             assert path.endswith(f"{directory}/t-0.{rows[0]['offset']:020}.parquet")
-    query = f"SELECT count(*) FROM '{out}/t/**/*.parquet' WHERE dt IS NULL"
-    assert connect().sql(query).fetchall() == [(sum(r.timestamp in unusable for r in records),)]
+    query = f"SELECT count(dt) FROM '{out}/t/**/*.parquet'"
+    assert connect().sql(query).fetchall() == [(len(records),)]
 
 
 @pytest.fixture

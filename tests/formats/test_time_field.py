@@ -28,7 +28,8 @@ from topics import array, decimal_type, enveloped, field, logical, of_debezium, 
 SEED = int(os.environ.get("SEED", "1"))
 SECONDS, HOUR, DAY = TIME // 1000, "2023-11-14 22", "2023-11-14 00"
 DAYS = SECONDS // 86400
-OWN = "1970-01-01 00"  # the hour of the records' timestamps in assert_hours
+OWN = "2001-09-09 01"  # the hour of the records' timestamps in assert_hours
+OWN_TIME = 10**12
 
 
 def hours_in(out):
@@ -40,19 +41,22 @@ def hours_in(out):
             union_by_name = true) ORDER BY "offset" """,
         [files],
     )
-    return [None if hour is None or "HIVE" in hour else hour for (hour,) in rows.fetchall()]
+    return [hour for (hour,) in rows.fetchall()]
 
 
 def assert_hours(work, cases, *flags, path="value.t"):
-    """Each case is a value and its hour.  Returns what krc has said."""
+    """Each case is a value and its hour.  None is OWN, with status 3.  Returns what krc has said."""
     out = work / f"out-{len(list(work.iterdir()))}"
-    logs = write_log(work / "logs", [Record(value, timestamp=0) for value, _ in cases])
+    logs = write_log(work / "logs", [Record(value, timestamp=OWN_TIME) for value, _ in cases])
     by_field = "--partition-by=hour", "--time-field", path
     done = krc("replay", "-q", "-d", logs, "--to", out, *by_field, *flags, status=None)
     said = done.stderr.decode()
     has_fault = "cannot decode" in said or "have null" in said or None in dict(cases).values()
     assert done.returncode == 3 * has_fault, said
-    assert list(zip([value for value, _ in cases], hours_in(out), strict=True)) == cases
+    found = list(zip([value for value, _ in cases], hours_in(out), strict=True))
+    assert found == [(value, hour or OWN) for value, hour in cases]
+    reported = re.findall(r"(\d+) records? ha(?:s|ve) no (?:field|usable time in) .*, first at", said)
+    assert sum(map(int, reported)) == [hour for _, hour in cases].count(None), said
     return said
 
 
@@ -116,7 +120,11 @@ FIELDS = {
     '"2023-11-14 22:13:20+00"': HOUR,
     '"2000-02-29T00:00:00Z"': "2000-02-29 00",
     '"2100-02-29T00:00:00Z"': None,
-    '"1970-01-01T00:00:00Z"': "1970-01-01 00",
+    "0": OWN,
+    '"1970-01-01T00:00:00Z"': OWN,
+    '"1970-01-01T01:00:00.000000+01:00"': OWN,
+    '"1970-01-01"': OWN,
+    '"1970-01-01T00:00:00.000001Z"': "1970-01-01 00",
     '"1969-12-31T23:59:59.999Z"': None,
     '"1969-12-31T23:30:00-01:00"': "1970-01-01 00",
     '"9999-12-31T23:59:59Z"': "9999-12-31 23",
@@ -148,8 +156,7 @@ def test_what_json_means(tmp_path, decode):
     texts = {f'{{"t":{text}}}': hour for text, hour in FIELDS.items()} | DOCUMENTS
     cases = [(None, OWN), *((text.encode(), hour) for text, hour in texts.items())]
     said = assert_hours(tmp_path, cases, "--format=parquet", "--decode", decode)
-    counts = re.findall(r"(\d+) records have no (?:field|usable time in) value.t, first at", said)
-    assert len(counts) == 2 and sum(map(int, counts)) == list(texts.values()).count(None)
+    assert "have no field value.t" in said and "have no usable time in value.t" in said
 
 
 def random_json(rng, depth=0):
@@ -200,6 +207,9 @@ def test_avro(topic, check, has_connect_types):
         (logical("long", "timestamp-millis"), SECONDS, "1970-01-20 16"),
         (logical("long", "timestamp-millis"), TIME * 1000, None),
         (logical("long", "local-timestamp-micros"), -1, None),
+        (logical("long", "local-timestamp-micros"), 0, OWN),
+        (logical("long", "timestamp-micros"), 1, "1970-01-01 00"),
+        (of_debezium("int", "Date"), 0, OWN),
         (logical("long", "timestamp-nanos"), TIME * 10**6, HOUR),
         (logical("long", "time-micros"), SECONDS, None),
         (of_debezium("int", "Date"), DAYS, DAY),
@@ -348,10 +358,42 @@ def test_a_misspelt_path_is_refused(tmp_path):
     values = [b"{}"] * 3000 + [enveloped(t=({"type": "int64"}, TIME))]
     logs, out = write_log(tmp_path / "logs", [*map(Record, values)]), tmp_path / "out"
     replay = "replay", "-d", logs, "--to", out, "--partition-by=day", "--rotate=1KB", "--time-field"
-    assert b"value.payload" in krc(*replay, "value.t", "-o3000", status=2).stderr
     assert b"spelling" in krc(*replay, "value.tiem,timestamp", status=2).stderr
     assert not out.exists()
-    krc(*replay, "value.payload.t,timestamp")  # only the newest record has it
+    krc(*replay, "value.t,timestamp")  # only the newest record has it
+
+
+def test_the_first_path_must_give_a_time(tmp_path):
+    """Later paths would otherwise hide a misspelt column, or one whose unit is unknown."""
+    insert = {"after": {"sold_at": TIME, "sold_on": DAYS}, "source": {"ts_ms": TIME}}
+    delete = {"before": {"sold_at": 0}, "after": None, "source": {"ts_ms": TIME}}
+    for name, values in ("sales", [delete, insert]), ("deletes", [delete]):
+        records = [*(Record(json.dumps(value).encode()) for value in values), Record(None)]
+        write_log(tmp_path / "logs", records, f"{name}-0")
+
+    def replay(first_path, *flags, status=0):
+        to = tmp_path / f"out-{len(list(tmp_path.iterdir()))}"
+        by_field = "--partition-by=day", f"--time-field={first_path},value.source.ts_ms"
+        done = krc("replay", "-qd", tmp_path / "logs", "--to", to, *by_field, *flags, status=status)
+        assert to.exists() == (status == 0)
+        return done.stderr
+
+    assert b"have value.after.soldat" in replay("value.after.soldat", status=2)
+    assert b"usable time in value.after.sold_on" in replay("value.after.sold_on", status=2)
+    assert not replay("value.after.soldat", "-Xrecord.filter.check.paths=false")
+    assert not replay("value.after.sold_at")
+    assert not replay("value.after.sold_at", "-t", "deletes")
+    assert not replay("value.before.sold_at", "-t", "deletes")
+
+
+@pytest.mark.parametrize("flags", [[], ["--time-field=value.t"]])
+def test_pandas_opens_a_lake_with_records_that_have_no_time(tmp_path, flags):
+    records = [Record(b'{"t":%d}' % TIME), Record(b"{}"), Record(b"{}", timestamp=-1)]
+    logs, out = write_log(tmp_path / "logs", records), tmp_path / "out"
+    replay = "replay", "-d", logs, "--to", out, "--format=parquet", "--partition-by=hour"
+    krc(*replay, *flags, status=3 if flags else 0)
+    days = pandas.read_parquet(out / "t").sort_values("offset")["dt"]
+    assert [*map(str, days)] == ["2023-11-14", "2023-11-14", "1970-01-01"]
 
 
 def test_only_selected_records_count_in_the_check(tmp_path):
@@ -435,7 +477,7 @@ def test_python(tmp_path):
     options = {"partition_by": "hour", "time_field": "value.t", "on_event": seen.append}
     with pytest.raises(package.errors.IncompleteError, match="has no field value.t"):
         package.replay({"log.dirs": str(logs)}, "t", to=tmp_path / "out", **options)
-    assert hours_in(tmp_path / "out") == [HOUR, None]
+    assert hours_in(tmp_path / "out") == [HOUR, HOUR]
     assert [event.kind for event in seen].count(package.Kind.NO_TIME) == 1
 
 

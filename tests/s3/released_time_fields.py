@@ -1,9 +1,10 @@
 """Lets the release in KRC begin replays with --time-field, on disk and in a bucket.
 
 released_time_fields.py COMMIT writes tests/data/releases/COMMIT-time-fields.tar.xz, which
-test_released_time_fields.py continues.  `make record-buckets` runs it.
+test_released_time_fields.py continues, and COMMIT-no-times.json.gz.  `make record-buckets` runs it.
 """
 
+import gzip
 import itertools
 import json
 import os
@@ -44,6 +45,15 @@ def flags(folder, name):
     return "-d", folder / "logs", "--format", form, *by_field
 
 
+def without_times(folder):
+    """Writes a log whose records the releases sort in different ways, and returns a replay's flags."""
+    values = [{"at": TIME}, {}, {"at": "1970-01-01T00:00:00Z"}, {"at": None}] * 3
+    times = [TIME] * 4 + [-1] * 4 + [TIME] * 4
+    pairs = zip(values, times, strict=True)
+    logs = write_log(folder, [Record(json.dumps(it).encode(), timestamp=time) for it, time in pairs])
+    return "-d", logs, "--partition-by=day", "--time-field=value.at"
+
+
 def kill_halfway(folder, name):
     """Kills the replay at the first flush at which half of the records are committed, and a later
     commit has begun to write its files."""
@@ -72,6 +82,8 @@ def main(commit):
             (folder / f"{name}.requests").write_text(json.dumps(record(flags(folder, name))))
         with tarfile.open(RELEASES / f"{commit}-time-fields.tar.xz", "w:xz") as tar:
             tar.add(folder, ".", filter=anonymous)
+        requests = json.dumps(record(without_times(folder / "no-times"))).encode()
+        (RELEASES / f"{commit}-no-times.json.gz").write_bytes(gzip.compress(requests, mtime=0))
 
 
 if __name__ == "__main__":

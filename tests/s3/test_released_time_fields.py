@@ -1,5 +1,6 @@
 """Continues the replays with --time-field that releases began: released_time_fields.py."""
 
+import gzip
 import json
 import re
 import shutil
@@ -9,7 +10,7 @@ import pytest
 from conftest import Prefix
 from logs import contents, krc
 from recordings import RELEASES, play
-from released_time_fields import COUNT, REPLAYS, flags
+from released_time_fields import COUNT, REPLAYS, flags, without_times
 
 SAMPLES = sorted(RELEASES.glob("*-time-fields.tar.xz"))
 CASES = [(path, name) for path in SAMPLES for name in REPLAYS]
@@ -72,3 +73,16 @@ def test_killed_in_a_bucket(minio, proxy, sample, name):
         assert published.items() <= prefix.contents().items()
         assert not prefix.uploads()
         assert_each_once_in_its_day(prefix.download(sample / str(count)), name)
+
+
+@pytest.mark.parametrize("path", sorted(RELEASES.glob("*-no-times.json.gz")), ids=lambda it: it.name)
+def test_missing_files_are_written_by_the_rules_of_their_release(minio, proxy, tmp_path, path):
+    requests = json.loads(gzip.decompress(path.read_bytes()))
+    whole, prefix = Prefix(minio), Prefix(minio)
+    play(proxy, requests, whole)
+    play(proxy, requests[: [request["kind"] for request in requests].index("complete")], prefix)
+    assert len(uploads := prefix.uploads()) > 1
+    for upload, name in uploads.items():
+        prefix.call("abort_multipart_upload", name, UploadId=upload)
+    krc("replay", "--to", prefix, *without_times(tmp_path), "-Xs3.missing.files=reread")
+    assert prefix.contents() == whole.contents()

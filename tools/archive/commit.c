@@ -292,6 +292,8 @@ void krc_commit_begin_file(struct krc_strbuf *files, const struct krc_stored_fil
         (long long)row->records, (long long)row->bytes);
     if (row->plain_bytes > 0)
         krc_build(files, "\"plainBytes\":%lld,", (long long)row->plain_bytes);
+    if (row->sorting != KRC_SORTING_WITH_NULL)
+        krc_build(files, "\"sorting\":%d,", (int)row->sorting);
     if (row->max_time_ms >= 0)
         krc_build(files, "\"minTime\":%lld,\"maxTime\":%lld,", (long long)row->min_time_ms,
                   (long long)row->max_time_ms);
@@ -319,7 +321,8 @@ static bool parse_row(const struct krc_commit_object *c, const struct krc_json *
         .min_time_ms = krc_json_natural_of(file, "minTime", INT64_MAX),
         .max_time_ms = krc_json_natural_of(file, "maxTime", INT64_MAX),
         .marks = krc_json_text_of(file, "marks"),
-        .plain_bytes = krc_greatest(krc_json_natural_of(file, "plainBytes", UINT32_MAX), 0)};
+        .plain_bytes = krc_greatest(krc_json_natural_of(file, "plainBytes", UINT32_MAX), 0),
+        .sorting = (int32_t)krc_greatest(krc_json_natural_of(file, "sorting", INT32_MAX), 0)};
     if (krc_json_member(file, "lost") != NULL)
         row->fate = KRC_FILE_LOST;
     return row->history > 0 && row->first_offset >= 0 && row->bytes >= 0 &&

@@ -45,6 +45,17 @@ static inline int32_t krc_period_of(enum krc_partition_by by, int64_t timestamp_
     return day > KRC_LAST_DAY ? KRC_NO_PERIOD : (int32_t)(by == KRC_BY_DAY ? day : hour);
 }
 
+/*
+ * The versions of the rules that sort records into periods.  A file that is written again must get the
+ * same records as before, so a journal's commit names the rules of each file.
+ */
+enum krc_sorting {
+    /* Up to release 1.0: a record without a time has no period, and the epoch is a time. */
+    KRC_SORTING_WITH_NULL = 0,
+    /* Each record has a period, because pandas cannot open a table with a null directory. */
+    KRC_SORTING_CURRENT = 2,
+};
+
 struct krc_naming {
     enum krc_name_pattern pattern;
     char extension[24]; /* ".jsonl.zst" */

@@ -11,7 +11,6 @@
 
 #include "base/vec.h"
 #include "consumer/handle.h"
-#include "output/decode/sightings.h"
 #include "output/read_ahead.h"
 #include "output/time_field.h"
 #include "scan/scan.h"
@@ -32,7 +31,7 @@ struct path_check {
     struct krc_selection *selection; /* NULL: there is no filter */
     struct krc_field_finder finder;
     int64_t bytes_left;
-    struct krc_sightings times;
+    struct krc_time_sample times;
     bool follows_doubts; /* the scan is only for the texts of conditions */
     bool has_decoder_failed;
 };
@@ -47,9 +46,8 @@ static void ignore_note(void *arg, enum krc_kind kind, const char *topic, const 
 /* Returns 1 once nothing is left to prove. */
 static int examine(struct path_check *c, krc_error *error)
 {
-    const struct krc_paths *paths = c->finder.paths;
     const struct krc_record *record = c->finder.record;
-    if (!paths->reads_times) {
+    if (!c->finder.paths->reads_times) {
         struct krc_condition_check *texts = krc_selection_text_check(c->selection);
         KRC_TRY(krc_selection_survey(c->selection, &c->finder, error));
         KRC_TRY(krc_condition_check_record(texts, &c->finder, error));
@@ -60,11 +58,7 @@ static int examine(struct path_check *c, krc_error *error)
     if (is_selected != 1)
         return is_selected;
     c->bytes_left -= (int64_t)(record->key.len + record->value.len);
-    for (int i = 0; i < paths->count && paths->list[i].root != KRC_PATH_TIMESTAMP; i++) {
-        KRC_TRY(krc_finder_find(&c->finder, i, error));
-        krc_sightings_add(&c->times, &c->finder, i);
-    }
-    return c->times.present != 0;
+    return krc_time_sample_add(&c->times, &c->finder, error);
 }
 
 static int examine_batch(void *arg, void *owner, krc_batch *batch,
@@ -157,14 +151,10 @@ static int check_time_field(struct path_check *c, krc_error *error)
     c->bytes_left = c->out->commit_interval;
     int rc = read_logs(c, false, error);
     c->bytes_left = INT64_MAX;
-    if (rc >= 0 && c->times.present == 0)
+    if (rc >= 0 && !c->times.has_time)
         rc = read_logs(c, true, error);
     krc_finder_close(&c->finder);
-    if (rc < 0 || c->times.present != 0 || c->times.absent == 0)
-        return rc < 0 ? rc : KRC_OK;
-    return krc_fail(error, KRC_E_INVALID,
-                    "neither the first nor the newest records have --time-field %s: %s",
-                    krc_time_field_text(field), krc_sightings_advice(&c->times));
+    return rc < 0 ? rc : krc_time_sample_check(&c->times, field, error);
 }
 
 /* A condition may be about a rare field, so all records count. */
@@ -234,12 +224,17 @@ static bool is_verdict_or_fatal(const struct path_check *c, int rc)
     return (rc == KRC_E_INVALID && c->count > 0) || rc == KRC_E_NOMEM || rc == KRC_E_INTERRUPTED;
 }
 
+static bool checks_time_field(const struct krc_output *out)
+{
+    return out->time_field != NULL && out->config->checks_filter_paths;
+}
+
 static int check_output(struct path_check *c, krc_error *error)
 {
     KRC_TRY(open_check(c, c->config, error));
     if (!krc_selection_is_proven(c->selection))
         KRC_TRY(check_selection(c, NULL, error));
-    return c->out->time_field != NULL ? check_time_field(c, error) : KRC_OK;
+    return checks_time_field(c->out) ? check_time_field(c, error) : KRC_OK;
 }
 
 int krc_output_check_paths(const struct krc_output *out, krc_error *error)
@@ -247,7 +242,7 @@ int krc_output_check_paths(const struct krc_output *out, krc_error *error)
     KRC_AUTO(close_check) struct path_check c = {out->config, &out->options, .out = out};
     krc_error why;
     KRC_TRY(krc_selection_check_wording(out->selection, error));
-    if (out->time_field == NULL && krc_selection_is_proven(out->selection))
+    if (!checks_time_field(out) && krc_selection_is_proven(out->selection))
         return KRC_OK;
     int rc = check_output(&c, &why);
     bool matters = is_verdict_or_fatal(&c, rc) || (c.has_decoder_failed && !out->options.follow);

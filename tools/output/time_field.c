@@ -7,11 +7,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "archive/file_names.h"
 #include "base/kind.h"
 #include "base/metrics/stats.h"
 #include "consumer/config/config.h"
-#include "output/decode/field_finder.h"
 #include "output/decode/field_time.h"
 
 #define FLAG "--time-field (partition.time.field)"
@@ -110,21 +108,34 @@ int krc_time_field_extends(const char *now, const char *earlier, krc_error *erro
 
 /* ---- Records --------------------------------------------------------------------------------- */
 
-/* Returns an enum outcome, and sets the time if it is FOUND.  A field that is null excuses the absence
- * of the others, which may be its other names. */
+/* Returns the field's enum krc_field_state, and sets its time, or -1.  The epoch counts as null,
+ * because Debezium writes it for the columns of a deleted row. */
+static int find_time(struct krc_field_finder *finder, int path, enum krc_sorting sorting,
+                     int64_t *time_ms, krc_error *error)
+{
+    int state = krc_finder_find(finder, path, error);
+    const struct krc_field_value *field = krc_finder_field(finder, path);
+    *time_ms = state == KRC_FIELD_HAS_VALUE ? krc_time_of_field(field) : -1;
+    if (state != KRC_FIELD_HAS_VALUE || *time_ms > 0 || sorting == KRC_SORTING_WITH_NULL ||
+        !krc_is_epoch(field))
+        return state;
+    *time_ms = -1;
+    return KRC_FIELD_IS_NULL;
+}
+
+/* Returns an enum outcome, and sets the time, or -1.  A field that is null excuses the absence of the
+ * others, which may be its other names. */
 static int choose_time(const struct krc_time_field *field, struct krc_field_finder *finder,
-                       int64_t *time_ms, krc_error *error)
+                       enum krc_sorting sorting, int64_t *time_ms, krc_error *error)
 {
     unsigned seen = 0;
     for (int i = 0; i < field->paths.count - field->has_fallback; i++) {
-        int state = krc_finder_find(finder, i, error);
+        int state = find_time(finder, i, sorting, time_ms, error);
         KRC_TRY(state);
-        if (state == KRC_FIELD_HAS_VALUE &&
-            (*time_ms = krc_time_of_field(krc_finder_field(finder, i))) >= 0)
+        if (*time_ms >= 0)
             return FOUND;
         seen |= 1U << state;
     }
-    *time_ms = -1;
     bool is_unusable = seen & (1U << KRC_FIELD_IS_UNREADABLE | 1U << KRC_FIELD_HAS_VALUE);
     bool is_missing = (seen & 1U << KRC_FIELD_IS_MISSING) && !(seen & 1U << KRC_FIELD_IS_NULL);
     if (finder->record->value.data == NULL || (!is_unusable && !is_missing))
@@ -148,7 +159,8 @@ static void count(struct krc_time_field *field, enum outcome outcome,
 
 int krc_time_field_read(struct krc_time_field *field, struct krc_field_decoder *decoder,
                         const struct krc_topic_partition *place, const struct krc_slice *slice,
-                        bool is_repeated, int64_t *times_ms, krc_error *error)
+                        bool is_repeated, enum krc_sorting sorting, int64_t *times_ms,
+                        krc_error *error)
 {
     struct krc_field_finder finder;
     int outcome = FOUND;
@@ -156,8 +168,8 @@ int krc_time_field_read(struct krc_time_field *field, struct krc_field_decoder *
     for (const struct krc_record *r = slice->begin; outcome >= 0 && r < slice->end;
          r++, times_ms++) {
         krc_finder_move(&finder, place, r);
-        outcome = choose_time(field, &finder, times_ms, error);
-        if (outcome == OWN_TIME || outcome == FALLBACK)
+        outcome = choose_time(field, &finder, sorting, times_ms, error);
+        if (outcome != FOUND && (outcome <= FALLBACK || sorting != KRC_SORTING_WITH_NULL))
             *times_ms = r->timestamp_ms;
         if (outcome >= FALLBACK && !is_repeated)
             count(field, (enum outcome)outcome, place, r->offset);
@@ -177,13 +189,15 @@ static void report(struct krc_time_field *field, enum outcome outcome, bool is_r
     pthread_mutex_unlock(&field->mutex);
     if (!is_due)
         return;
-    snprintf(text, sizeof text, "%s%lld record%s no %s %s, first at %s; such records go to %s",
+    snprintf(text, sizeof text,
+             "%s%lld record%s no %s %s, first at %s; such records go to the directory "
+             "of their own timestamp%s",
              is_running ? "so far, " : "", records, records == 1 ? " has" : "s have",
              outcome == NO_FIELD ? "field" : "usable time in", field->text, t->first,
              outcome == FALLBACK
-                 ? "the directory of their own timestamp"
-                 : "dt=__HIVE_DEFAULT_PARTITION__: for later ones, add a path to --time-field, "
-                   "such as a field's new name, or timestamp");
+                 ? ""
+                 : ": for later ones, add a path to --time-field, such as a field's new name; if "
+                   "that directory is right, add timestamp as the last path");
     struct krc_event note =
         krc_note_event(outcome == FALLBACK ? KRC_KIND_REMARK : KRC_KIND_NO_TIME, "", text);
     field->config->note(field->config->note_arg, &note);
@@ -193,4 +207,41 @@ void krc_time_field_report(struct krc_time_field *field, bool is_running)
 {
     for (enum outcome outcome = FALLBACK; field != NULL && outcome < OUTCOMES; outcome++)
         report(field, outcome, is_running);
+}
+
+/* ---- The check of a new output --------------------------------------------------------------- */
+
+int krc_time_sample_add(struct krc_time_sample *sample, struct krc_field_finder *finder,
+                        krc_error *error)
+{
+    int64_t time_ms;
+    if (finder->paths->list[0].root == KRC_PATH_TIMESTAMP)
+        return sample->has_time = true;
+    int state = find_time(finder, 0, KRC_SORTING_CURRENT, &time_ms, error);
+    KRC_TRY(state);
+    if (finder->record->value.data != NULL) /* a tombstone needs no time */
+        sample->states |= 1U << state;
+    return sample->has_time |= time_ms >= 0;
+}
+
+int krc_time_sample_check(const struct krc_time_sample *sample, const struct krc_time_field *field,
+                          krc_error *error)
+{
+    static const struct {
+        enum krc_field_state state;
+        const char *lack, *advice;
+    } causes[] = {
+        {KRC_FIELD_HAS_VALUE, "a usable time in ",
+         "see its values with krc read --columns; a number of days needs a schema that says so"},
+        {KRC_FIELD_IS_MISSING, "", "check its spelling; krc read -J -c 1 shows a record"},
+        {KRC_FIELD_IS_UNREADABLE, "", "krc cannot read the data, so check its type in --decode"},
+    };
+    for (size_t i = 0; !sample->has_time && i < sizeof causes / sizeof *causes; i++)
+        if (sample->states & 1U << causes[i].state)
+            return krc_fail(error, KRC_E_INVALID,
+                            "neither the first nor the newest records have %s%s, the first path of "
+                            "--time-field: %s; if only later records have it, add -X "
+                            "record.filter.check.paths=false",
+                            causes[i].lack, field->paths.list[0].text, causes[i].advice);
+    return KRC_OK;
 }

@@ -4,9 +4,10 @@
 #ifndef KRC_OUTPUT_TIME_FIELD_H
 #define KRC_OUTPUT_TIME_FIELD_H
 
+#include "archive/file_names.h"
 #include "output/columns/slice.h"
 #include "output/decode/decoder.h"
-#include "output/decode/field_path.h"
+#include "output/decode/field_finder.h"
 
 struct krc_time_field;
 
@@ -24,15 +25,30 @@ const struct krc_paths *krc_time_field_paths(const struct krc_time_field *field)
 int krc_time_field_extends(const char *now, const char *earlier, krc_error *error) KRC_MUST_USE;
 
 /*
- * Sets the time of each record, or -1 if it has no time.  With `is_repeated`, the records were read
+ * Sets the time that chooses each record's directory.  With `is_repeated`, the records were read
  * before, and are not counted again.  `decoder` may be NULL.  Any thread may call it.
  */
 int krc_time_field_read(struct krc_time_field *field, struct krc_field_decoder *decoder,
                         const struct krc_topic_partition *place, const struct krc_slice *slice,
-                        bool is_repeated, int64_t *times_ms, krc_error *error) KRC_MUST_USE;
+                        bool is_repeated, enum krc_sorting sorting, int64_t *times_ms,
+                        krc_error *error) KRC_MUST_USE;
 
 /* Reports the records that have had no time.  While the replay is running, it does so only when their
  * number has grown tenfold.  `field` may be NULL. */
 void krc_time_field_report(struct krc_time_field *field, bool is_running);
+
+/* What some records have at the first path.  It starts zeroed. */
+struct krc_time_sample {
+    bool has_time;
+    unsigned states; /* a bit for each enum krc_field_state of the records without a time */
+};
+
+/* Adds the record of a finder for krc_time_field_paths.  Returns 1 once the sample has a time. */
+int krc_time_sample_add(struct krc_time_sample *sample, struct krc_field_finder *finder,
+                        krc_error *error) KRC_MUST_USE;
+
+/* Fails if the first path has given no time, and not only nulls.  The later paths would hide that. */
+int krc_time_sample_check(const struct krc_time_sample *sample, const struct krc_time_field *field,
+                          krc_error *error) KRC_MUST_USE;
 
 #endif

@@ -158,26 +158,33 @@ static bool is_of_only_file(const struct krc_sink *sink, int32_t period)
     return strcmp(file.name, sink->only_file->name) == 0;
 }
 
+static enum krc_sorting sorting_of(const struct krc_sink *sink)
+{
+    return sink->only_file != NULL ? sink->only_file->sorting : KRC_SORTING_CURRENT;
+}
+
 /* Returns the period of the slice's record `r`.  `times_ms` is NULL if the timestamps decide. */
-static inline int32_t period_of_record(enum krc_partition_by by, const struct krc_slice *slice,
+static inline int32_t period_of_record(const struct krc_sink *sink, const struct krc_slice *slice,
                                        const int64_t *times_ms, const struct krc_record *r)
 {
-    return krc_period_of(by, times_ms != NULL ? times_ms[r - slice->begin] : r->timestamp_ms);
+    int32_t period = krc_period_of(sink->output->naming.by,
+                                   times_ms != NULL ? times_ms[r - slice->begin] : r->timestamp_ms);
+    return period == KRC_NO_PERIOD && sorting_of(sink) != KRC_SORTING_WITH_NULL ? 0 : period;
 }
 
 static int write_by_period(struct krc_sink *sink, const struct krc_slice *all, krc_error *error)
 {
-    enum krc_partition_by by = sink->output->naming.by;
     int64_t found_ms[KRC_SLICE_RECORDS];
     int64_t *times_ms = sink->output->time_field != NULL ? found_ms : NULL;
     if (times_ms != NULL)
         KRC_TRY(krc_time_field_read(sink->output->time_field, sink->output->decoder, sink->place,
-                                    all, sink->only_file != NULL, times_ms, error));
+                                    all, sink->only_file != NULL, sorting_of(sink), times_ms,
+                                    error));
     for (struct krc_slice part = *all; part.begin < all->end; part.begin = part.end) {
         const struct krc_record *r = part.begin;
-        int32_t period = period_of_record(by, all, times_ms, r);
+        int32_t period = period_of_record(sink, all, times_ms, r);
         size_t bytes = 0;
-        for (; r < all->end && period_of_record(by, all, times_ms, r) == period; r++)
+        for (; r < all->end && period_of_record(sink, all, times_ms, r) == period; r++)
             bytes += krc_record_size(r);
         part.end = r;
         if (sink->only_file != NULL && !is_of_only_file(sink, period))
@@ -312,7 +319,7 @@ static void count_tiny_files(const struct krc_sink *sink)
         const struct ended_file *f = &w->ended[i];
         bool is_late = f->period < w->newest_period || f->period < w->ended->period ||
                        later_from < f->written.last_offset;
-        all->late_tiny_files += is_late && f->proof.bytes < TINY_BYTES && f->period >= 0;
+        all->late_tiny_files += is_late && f->proof.bytes < TINY_BYTES && f->period > 0;
         later_from = f->first_offset < later_from ? f->first_offset : later_from;
     }
     w->newest_period = w->ended[w->count - 1].period;

@@ -45,6 +45,8 @@ struct krc_stored_file {
     /* The uncompressed size of a compressed segment, and otherwise 0.  Only an archive with a
      * journal has compressed segments. */
     int64_t plain_bytes;
+    /* The enum krc_sorting that chose the file's records.  Only a journal stores it. */
+    int32_t sorting;
 };
 
 static inline struct krc_checksum krc_columns_id(const char *columns)

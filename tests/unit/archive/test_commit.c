@@ -274,6 +274,7 @@ START_TEST(a_row_has_only_what_is_known)
     ck_assert_str_eq(krc_built(&writer.files), "{\"history\":1,\"firstOffset\":0,\"lastOffset\":0,"
                                                "\"records\":0,\"bytes\":0,\"name\":\"f\"}");
     ck_assert(row.is_finished && row.fate == KRC_FILE_KEPT && row.plain_bytes == 0);
+    ck_assert_int_eq(row.sorting, KRC_SORTING_WITH_NULL);
     reader.number = 1;
     row = printed_and_parsed((struct krc_stored_file){.history = 1,
                                                       .bytes = krc_stretch_of(0) + 1,
@@ -281,7 +282,9 @@ START_TEST(a_row_has_only_what_is_known)
                                                       .schema = {true, 6},
                                                       .fate = KRC_FILE_LOST,
                                                       .marks = "0123456789abcdef",
-                                                      .plain_bytes = 1});
+                                                      .plain_bytes = 1,
+                                                      .sorting = KRC_SORTING_CURRENT});
+    ck_assert_int_eq(row.sorting, KRC_SORTING_CURRENT);
     ck_assert(!row.is_finished && row.fate == KRC_FILE_LOST && row.plain_bytes == 1);
     ck_assert(row.max_time_ms == 0 && row.checksum.value == 5 && row.schema.value == 6);
     ck_assert_str_eq(row.marks, "0123456789abcdef");

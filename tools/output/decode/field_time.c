@@ -201,6 +201,25 @@ bool krc_read_iso_instant(struct krc_bytes text, struct krc_instant *instant)
     return true;
 }
 
+bool krc_is_epoch(const struct krc_field_value *field)
+{
+    const struct krc_value *value = &field->value;
+    struct krc_instant instant;
+    switch (value->type) {
+    case KRC_VALUE_STRING:
+        return krc_read_iso_instant(value->bytes, &instant) && instant.seconds == 0 &&
+               instant.nanos == 0;
+    case KRC_VALUE_DATE:
+    case KRC_VALUE_TIMESTAMP:
+    case KRC_VALUE_LOCAL_TIMESTAMP:
+    case KRC_VALUE_INTEGER:
+    case KRC_VALUE_UNSIGNED:
+        return value->integer == 0 && !field->has_unit;
+    default:
+        return false;
+    }
+}
+
 bool krc_read_instant(struct krc_bytes text, struct krc_instant *instant)
 {
     enum { COMPACT_DIGITS = sizeof "YYYYMMDDhhmmss" - 1 };

@@ -12,6 +12,9 @@
  */
 int64_t krc_time_of_field(const struct krc_field_value *field);
 
+/* Whether a field that has a value is 0, or exactly the beginning of 1970. */
+bool krc_is_epoch(const struct krc_field_value *field);
+
 /* An exact time since 1970, or since midnight.  It may be negative, but its `nanos` never are. */
 struct krc_instant {
     int64_t seconds;

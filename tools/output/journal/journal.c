@@ -323,6 +323,8 @@ int krc_journal_add(struct krc_journal *j, struct krc_file *staged, const struct
                                        .key = {j->newest.topic, id->partition, id->history,
                                                .first_offset = id->first_offset,
                                                .plain_bytes = staged->plain_length}};
+    if (j->site->naming->by != KRC_BY_NOTHING)
+        file->key.sorting = j->rewritten != NULL ? j->rewritten->row.sorting : KRC_SORTING_CURRENT;
     stpcpy(file->name, staged->name);
     staged->state = NULL;
     add_files(&j->next, &(struct krc_journal_change){file, file, .count = 1});
@@ -333,7 +335,8 @@ int krc_journal_describe(struct krc_uploaded_file *file, const struct krc_stored
                          krc_error *error)
 {
     struct krc_stored_file whole = *row;
-    whole.plain_bytes = file->key.plain_bytes; /* a store has no such column */
+    whole.plain_bytes = file->key.plain_bytes; /* a store has no such columns */
+    whole.sorting = file->key.sorting;
     krc_commit_begin_file(&file->row, &whole);
     return krc_strbuf_check(&file->row, error);
 }
