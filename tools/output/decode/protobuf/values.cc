@@ -354,12 +354,22 @@ void Walk::declared_defaults(const krc_proto_message &type, int depth)
     visitor->is_at_default = false;
 }
 
+/* Its fields are visited twice, so that paths find all of them, and its JSON is the canonical one. */
 void Walk::logical_record(const Node &n)
 {
     std::string unscaled;
     const krc_value meaning = logical_value_of(n, unscaled);
     visitor->hints.meaning = &meaning;
-    record(n, true);
+    visit(value_of(KRC_VALUE_RECORD));
+    for (bool with_defaults : {true, false}) {
+        visitor->is_at_default = with_defaults;
+        for (const Field &each : n.type.fields)
+            if (with_defaults || n.has(each.descriptor)) {
+                visit(value_of(KRC_VALUE_FIELD, each.name, each.index));
+                field(n, each);
+            }
+    }
+    visit(value_of(KRC_VALUE_END_RECORD));
 }
 
 void Walk::record(const Node &n, bool with_defaults, const std::string *type_url)
