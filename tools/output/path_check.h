@@ -4,6 +4,7 @@
 #ifndef KRC_OUTPUT_PATH_CHECK_H
 #define KRC_OUTPUT_PATH_CHECK_H
 
+#include "output/condition_check.h"
 #include "output/selection.h"
 
 /*

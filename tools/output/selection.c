@@ -13,6 +13,7 @@
 #include "base/hash.h"
 #include "base/metrics/stats.h"
 #include "consumer/config/config.h"
+#include "output/condition_check.h"
 #include "output/decode/sightings.h"
 #include "util/cleanup.h"
 #include "util/lanes.h"
@@ -342,7 +343,7 @@ __attribute__((noinline)) static bool has_headers_and_text(const struct krc_sele
 bool krc_may_be_selected(const struct krc_selection *s, const struct krc_record *record)
 {
     return (s->counts[BY_KEY] == 0 || s->key_path >= 0 || has_key(s, &record->key)) &&
-           has_headers_and_text(s, record);
+           (s->counts[BY_HEADER] + s->counts[BY_TEXT] == 0 || has_headers_and_text(s, record));
 }
 
 /* ---- Fields ---------------------------------------------------------------------------------- */

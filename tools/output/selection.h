@@ -8,9 +8,10 @@
 #ifndef KRC_OUTPUT_SELECTION_H
 #define KRC_OUTPUT_SELECTION_H
 
-#include "output/condition_check.h"
+#include "output/decode/field_finder.h"
 
 struct krc_selection;
+struct krc_condition_check;
 
 /*
  * Parses the property of the owner's configuration.  `*selection` is NULL if there are no terms.  Free

@@ -89,18 +89,41 @@ static int read_decimal(struct json_search *j, uint64_t path, struct krc_bytes t
 }
 
 /* Takes only the one way to write an integer, so that printing it gives the token again. */
-static inline bool read_plain_integer(struct krc_bytes token, int64_t *integer)
+static inline const uint8_t *take_plain_integer(const uint8_t *p, struct krc_value *value)
 {
-    bool is_negative = *token.data == '-';
-    const uint8_t *first = token.data + is_negative;
-    struct krc_cursor in = {.p = first, .end = token.data + token.len};
+    bool is_negative = *p == '-';
+    const uint8_t *first = p + is_negative;
     uint64_t magnitude = 0;
-    size_t count = krc_json_take_digits(&in, &magnitude);
-    *integer = (int64_t)(is_negative ? -magnitude : magnitude);
-    return in.p == in.end && count > 0 && count <= 19 && magnitude <= INT64_MAX &&
-           (*first != '0' || token.len == 1);
+    for (p = first; krc_is_digit(*p); p++)
+        magnitude = magnitude * 10 + (*p - '0');
+    if (*p == '.' || (*p | 0x20) == 'e' || p == first || p - first > 19 || magnitude > INT64_MAX ||
+        (*first == '0' && (is_negative || p - first > 1)))
+        return NULL;
+    *value = (struct krc_value){KRC_VALUE_INTEGER,
+                                .integer = is_negative ? -(int64_t)magnitude : (int64_t)magnitude};
+    return p;
 }
 
+static inline const uint8_t *take_plain_string(const uint8_t *p, const uint8_t *last,
+                                               struct krc_value *value)
+{
+    const uint8_t *end = krc_json_pass_ascii(++p, last);
+    *value = (struct krc_value){KRC_VALUE_STRING, .bytes = {p, (size_t)(end - p)}};
+    return *end == '"' ? end + 1 : NULL;
+}
+
+/* For any token but a string or an integer. */
+static inline struct krc_value value_of_token(struct krc_bytes token)
+{
+    bool is_word = *token.data > '9' && *token.data < '{';
+    if (is_word && krc_bytes_are(token, "null"))
+        return (struct krc_value){.type = KRC_VALUE_NULL};
+    if (is_word && (krc_bytes_are(token, "true") || krc_bytes_are(token, "false")))
+        return (struct krc_value){KRC_VALUE_BOOLEAN, .integer = *token.data == 't'};
+    return (struct krc_value){KRC_VALUE_JSON, .bytes = token};
+}
+
+/* The string has an escape, or a letter beyond ASCII. */
 [[gnu::noinline]] static int read_rare_string(struct json_search *j, uint64_t path,
                                               struct krc_bytes token)
 {
@@ -108,26 +131,6 @@ static inline bool read_plain_integer(struct krc_bytes token, int64_t *integer)
     struct krc_value value = {.type = KRC_VALUE_STRING};
     KRC_TRY(krc_json_take_string(&in, krc_buffer_of_path(j->search->found, path), &value.bytes,
                                  j->error));
-    krc_field_set(&j->search->found->values[path], KRC_TYPED_BY_JSON, value);
-    return KRC_OK;
-}
-
-static inline int read_token(struct json_search *j, uint64_t path, struct krc_bytes token)
-{
-    struct krc_value value = {.type = KRC_VALUE_INTEGER};
-    if (*token.data == '"') {
-        const uint8_t *first = token.data + 1, *stop = krc_json_pass_ascii(first, j->last);
-        if (*stop != '"')
-            return read_rare_string(j, path, token);
-        value = (struct krc_value){KRC_VALUE_STRING, .bytes = {first, (size_t)(stop - first)}};
-    } else if (!read_plain_integer(token, &value.integer)) {
-        bool is_word = (token.len == 4 || token.len == 5) && *token.data > '9';
-        value = (struct krc_value){KRC_VALUE_JSON, .bytes = token};
-        if (is_word && krc_bytes_are(token, "null"))
-            value.type = KRC_VALUE_NULL;
-        else if (is_word && (krc_bytes_are(token, "true") || krc_bytes_are(token, "false")))
-            value = (struct krc_value){KRC_VALUE_BOOLEAN, .integer = token.len == 4};
-    }
     krc_field_set(&j->search->found->values[path], KRC_TYPED_BY_JSON, value);
     return KRC_OK;
 }
@@ -267,21 +270,50 @@ search_object(struct json_search *j, const uint8_t *p, uint64_t set, int depth,
 }
 
 /* The value ends at `end`, or else that is NULL because it has not been passed yet. */
-[[gnu::noinline]] static const uint8_t *find_json_value(struct json_search *j, const uint8_t *p,
-                                                        const uint8_t *end, uint64_t ending,
-                                                        int depth,
-                                                        const struct krc_json_shape *shape)
+[[gnu::noinline]] static const uint8_t *find_any_value(struct json_search *j, const uint8_t *p,
+                                                       const uint8_t *end, uint64_t ending,
+                                                       int depth,
+                                                       const struct krc_json_shape *shape)
 {
-    if (end == NULL && (end = pass_json(j, p, depth)) == NULL)
+    struct krc_found_fields *found = j->search->found;
+    struct krc_value value;
+    const uint8_t *plain_end =
+        *p == '"' ? take_plain_string(p, j->last, &value) : take_plain_integer(p, &value);
+    if (end == NULL && (end = plain_end != NULL ? plain_end : pass_json(j, p, depth)) == NULL)
         return NULL;
     const struct krc_bytes token = {p, (size_t)(end - p)};
-    struct krc_found_fields *found = j->search->found;
-    found->reached |= ending;
-    KRC_EACH_PATH (i, ending)
-        if ((j->rc = read_token(j, i, token)) < 0 ||
-            (shape != NULL && found->values[i].state == KRC_FIELD_HAS_VALUE &&
-             (j->rc = apply_shape(j, i, token, shape)) < 0))
+    KRC_EACH_PATH (i, ending) {
+        if (plain_end == NULL && *p == '"')
+            j->rc = read_rare_string(j, i, token);
+        else
+            krc_field_set(&found->values[i], KRC_TYPED_BY_JSON,
+                          plain_end != NULL ? value : value_of_token(token));
+        if (j->rc >= 0 && shape != NULL && found->values[i].state == KRC_FIELD_HAS_VALUE)
+            j->rc = apply_shape(j, i, token, shape);
+        if (j->rc < 0)
             return NULL;
+    }
+    return end;
+}
+
+/* Most fields are numbers or plain strings without a schema, at the end of one path.  This calls nothing
+ * for them, so it saves no registers. */
+[[gnu::noinline]] static const uint8_t *find_json_value(struct json_search *j, const uint8_t *p,
+                                                        uint64_t ending, int depth,
+                                                        const struct krc_json_shape *shape)
+{
+    struct krc_value value;
+    const uint8_t *end = NULL;
+    if (shape != NULL || (ending & (ending - 1)) != 0)
+        return find_any_value(j, p, NULL, ending, depth, shape);
+    if (*p == '"')
+        end = take_plain_string(p, j->last, &value);
+    else if ((end = take_plain_integer(p, &value)) == NULL && j->is_strict &&
+             (end = krc_json_pass_number(p)) != NULL)
+        value = (struct krc_value){KRC_VALUE_JSON, .bytes = {p, (size_t)(end - p)}};
+    if (end == NULL)
+        return find_any_value(j, p, NULL, ending, depth, NULL);
+    krc_field_set(&j->search->found->values[krc_first_path(ending)], KRC_TYPED_BY_JSON, value);
     return end;
 }
 
@@ -291,19 +323,19 @@ static inline const uint8_t *search_json_value(struct json_search *j, const uint
 {
     const uint64_t inner = krc_search_reset(
         j->search, set, depth, *p == 'n' ? KRC_FIELD_IS_UNREACHED : KRC_FIELD_IS_MISSING);
-    const uint8_t *end = NULL;
-    if (inner != 0 && (*p == '{' || *p == '[')) {
-        end = *p == '{' ? search_object(j, p, inner, depth, shape)
-                        : search_items(j, p, inner, depth, shape);
-        if (end == NULL || inner == set)
-            return end;
-    }
-    return find_json_value(j, p, end, set & ~inner, depth, shape);
+    const uint64_t ending = set & ~inner;
+    j->search->found->reached |= ending;
+    if (inner == 0 || (*p != '{' && *p != '['))
+        return ending != 0 ? find_json_value(j, p, ending, depth, shape)
+                           : find_any_value(j, p, NULL, 0, depth, NULL);
+    const uint8_t *end = *p == '{' ? search_object(j, p, inner, depth, shape)
+                                   : search_items(j, p, inner, depth, shape);
+    return end != NULL && ending != 0 ? find_any_value(j, p, end, ending, depth, shape) : end;
 }
 
 /* ---- Documents ------------------------------------------------------------------------------- */
 
-static struct krc_bytes without_blanks(struct krc_bytes text)
+[[gnu::always_inline]] static inline struct krc_bytes without_blanks(struct krc_bytes text)
 {
     while (text.len > 0 && krc_json_is_blank(text.data[text.len - 1]))
         text.len--;
@@ -313,8 +345,9 @@ static struct krc_bytes without_blanks(struct krc_bytes text)
 }
 
 /* Returns 1 if the text is one valid value, and otherwise 0.  A payload has the depth 1. */
-static inline int search_text(struct json_search *j, struct krc_bytes text, uint64_t set, int depth,
-                              const struct krc_json_shape *shape)
+[[gnu::always_inline]] static inline int search_text(struct json_search *j, struct krc_bytes text,
+                                                     uint64_t set, int depth,
+                                                     const struct krc_json_shape *shape)
 {
     j->is_in_envelope = depth > 0;
     const uint8_t *end = search_json_value(j, text.data, set, depth, shape);
