@@ -1,4 +1,4 @@
-"""Measures --where and --columns beside kcat piped into jq.  Prints Markdown.
+"""Measures --where and --columns beside kcat piped into jq, and beside DuckDB.  Prints Markdown.
 
 make bench-fields
 """
@@ -7,10 +7,13 @@ import json
 import os
 import sys
 import tempfile
+import time
+from typing import TextIO
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, f"{HERE}/../tests/kafka")
 
+import duckdb  # noqa: E402
 from confluent_kafka import Producer  # noqa: E402
 from confluent_kafka.admin import AdminClient, NewTopic  # noqa: E402
 from kafka import Broker  # noqa: E402
@@ -25,6 +28,17 @@ JOBS = {
         "-r '[.id, .user.name, .items[0].price] | @csv'",
     ),
 }
+CONDITIONS = {  # and the same in SQL
+    "value.user.id=7": "(json->>'$.user.id') = '7'",
+    "value.user.id>=90": "(json->>'$.user.id')::INT >= 90",
+    "value.user.name~77$": "regexp_matches(json->>'$.user.name', '77$')",
+    "value.items[].price>500": "list_max((json->>'$.items[*].price')::DOUBLE[]) > 500",
+}
+DUCKDB_TEXT = """
+krc counts the matches as it reads them from the broker. DuckDB counts them on one thread in a file
+of JSON lines, without its time to start. No item has the price that the last condition asks for,
+so both look at all items.
+"""
 TEXT = """
 ## Selecting and printing fields
 
@@ -33,8 +47,8 @@ the same selection or columns. Each figure is the least of three runs.
 """
 
 
-def fill(servers: str, topic: str) -> int:
-    """Returns the size of a value."""
+def fill(servers: str, topic: str, lines: TextIO) -> int:
+    """Also writes the values as lines.  Returns the size of a value."""
     admin = AdminClient({"bootstrap.servers": servers})
     admin.create_topics([NewTopic(topic, 1)])[topic].result()
     producer = Producer({"bootstrap.servers": servers})
@@ -43,6 +57,7 @@ def fill(servers: str, topic: str) -> int:
     for i in range(records):
         value = json.dumps({"id": i, "items": items, "user": {"id": i % 100, "name": f"u{i}"}})
         producer.produce(topic, value, partition=0)
+        print(value, file=lines)
         if i % 5000 == 0:
             producer.flush()
     producer.flush()
@@ -56,11 +71,33 @@ def measure(work: str, line: str) -> Runs:
     return runs
 
 
+def compare_with_duckdb(work: str, source: str, lines: str, size: int) -> list[list[str]]:
+    database, rows = duckdb.connect(config={"threads": 1}), []
+    for condition, test in CONDITIONS.items():
+        ours, peer = Runs(), []
+        for _ in range(3):
+            flags = "--from-beginning", "--count", "--where", condition
+            ours.run([f"{BUILD}/krc", "read", *source.split(), *flags], work)
+            began = time.process_time()
+            query = f"SELECT count(*) FROM read_ndjson_objects('{lines}') WHERE {test}"
+            [(count,)] = database.execute(query).fetchall()
+            peer.append(time.process_time() - began)
+        if str(count) != ours.said[0]:
+            raise SystemExit(f"{condition}: krc counts {ours.said[0]}, and DuckDB {count}")
+        cpu = min(ours.cpu), min(peer)
+        figures = *(f"{s:.3f}" for s in cpu), f"{cpu[1] / cpu[0]:.1f}"
+        rows.append([f"`{condition}`, {size:,} bytes", *figures, f"{min(ours.peak):.0f}"])
+    return rows
+
+
 def main() -> None:
-    rows = []
+    rows, of_duckdb = [], []
     with tempfile.TemporaryDirectory() as work, Broker(f"{work}/1") as broker:
         for topic in TOPICS:
-            size, source = fill(broker.bootstrap, topic), f"-q -e -b {broker.bootstrap} -t {topic}"
+            with open(f"{work}/{topic}.jsonl", "w") as lines:
+                size = fill(broker.bootstrap, topic, lines)
+            source = f"-q -e -b {broker.bootstrap} -t {topic}"
+            of_duckdb += compare_with_duckdb(work, source, lines.name, size)
             for job, (flags, program) in JOBS.items():
                 ours = measure(work, f"{BUILD}/krc read --from-beginning {source} {flags}")
                 peer = measure(work, f"kcat -C {source} | jq {program}")
@@ -69,6 +106,9 @@ def main() -> None:
                 rows.append([f"{job}, {size:,} bytes", *figures, f"{min(ours.peak):.0f}"])
     print(TEXT)
     print(table(["job", "krc, CPU s", "peer, CPU s", "ratio", "krc, peak MB"], rows), end="")
+    print(DUCKDB_TEXT)
+    head = ["condition", "krc, CPU s", "DuckDB, CPU s", "ratio", "krc, peak MB"]
+    print(table(head, of_duckdb), end="")
 
 
 try:
