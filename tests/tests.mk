@@ -56,7 +56,7 @@ $(BUILD)/tests/fault/test_alloc: ALL_LDFLAGS += -Wl,--wrap=malloc,--wrap=calloc,
 
 # The same with tests/support/no_memory.h, and in the compression libraries.
 NO_MEMORY := %/txnfilter/test_markers %/txnfilter/test_lookahead %/records/test_finder %/records/test_memory \
-             %/consumer/test_merge
+             %/consumer/test_merge %/output/test_conditions
 $(NO_MEMORY): ALL_LDFLAGS += -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc
 %/records/test_memory: ALL_LDFLAGS += -Wl,--wrap=ZSTD_createDCtx,--wrap=ZSTD_createCCtx \
     -Wl,--wrap=ZSTD_compressCCtx,--wrap=LZ4F_createDecompressionContext,--wrap=deflateInit2_ \

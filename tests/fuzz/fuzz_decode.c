@@ -7,7 +7,7 @@
  */
 #include "base/calendar.h"
 #include "base/json.h"
-#include "output/decode/field_finder.h"
+#include "output/conditions.h"
 #include "output/decode/field_time.h"
 #include "output/encoders/json.h"
 #include "base/http.h"
@@ -58,6 +58,15 @@ static struct krc_bytes headers_of(struct krc_cursor *in)
     return (struct krc_bytes){headers.data, headers.len};
 }
 
+static void add_conditions(struct krc_conditions *conditions, struct krc_paths *paths)
+{
+    static const char *const texts[] = {"value.a!={}", "value.a[]!=1.5", "value[].a[]<2023-11-14",
+                                        "value.b.a>=-1"};
+    for (size_t i = 0; i < COUNT(texts); i++)
+        must(krc_conditions_add(conditions, krc_bytes_of(texts[i]), paths, NULL) == KRC_OK);
+    must(krc_conditions_finish(conditions, paths, NULL) == KRC_OK);
+}
+
 static void find_fields(struct krc_field_decoder *decoder, const struct krc_topic_partition *place,
                         const struct krc_record *record, bool reads_times)
 {
@@ -66,9 +75,12 @@ static void find_fields(struct krc_field_decoder *decoder, const struct krc_topi
     for (size_t i = 0; i < COUNT(lists); i++) {
         struct krc_paths paths = {.reads_times = reads_times};
         struct krc_field_finder finder;
+        struct krc_conditions conditions = {0};
         struct krc_bytes text;
         uint8_t indexes[KRC_PATHS_MAX];
         must(krc_paths_take_list(&paths, lists[i], "", indexes, NULL) > 0);
+        if (!reads_times)
+            add_conditions(&conditions, &paths);
         krc_finder_open(&finder, &paths, decoder);
         krc_finder_move(&finder, place, record);
         for (int k = 0;
@@ -77,7 +89,10 @@ static void find_fields(struct krc_field_decoder *decoder, const struct krc_topi
                 must(krc_finder_text(&finder, k, &text, &error) >= 0);
             else if (krc_finder_field(&finder, k)->state == KRC_FIELD_HAS_VALUE)
                 must(krc_time_of_field(krc_finder_field(&finder, k)) / 86400000 <= KRC_LAST_DAY);
+        if (!reads_times)
+            (void)fuzz_succeeded(krc_conditions_hold(&conditions, &finder, &error), &error);
         krc_finder_close(&finder);
+        krc_conditions_free(&conditions);
         krc_paths_free(&paths);
     }
 }
