@@ -206,6 +206,7 @@ static int check(void *arg)
     if (options->counts && is_cluster && options->source.until.kind == CMD_NOT_GIVEN)
         options->source.until.kind = CMD_END;
     options->source.follows = is_cluster && options->source.until.kind == CMD_NOT_GIVEN;
+    cmd_allow_rebuilt_cluster(&options->source, options->source.follows);
     if (options->output == READ_DELIMITED &&
         !cmd_format_delimited(&options->format, options->key_delimiter,
                               options->delimiter != NULL ? options->delimiter : "\n")) {

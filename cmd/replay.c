@@ -420,6 +420,7 @@ static int check(void *arg)
     options->join |= options->recover;
     source->any_topic = options->recover;
     source->follows = options->follow;
+    cmd_allow_rebuilt_cluster(source, options->follow); /* the library checks for an end */
     source->messages.shows_filtered = krc_config_get(source->config, "record.filter") != NULL;
     if (options->to == NULL || options->to[0] == '\0')
         return cmd_usage("replay: no output: name a directory or sqlite:FILE with --to");

@@ -179,7 +179,9 @@ static int run(void *arg)
 
 static int check(void *arg)
 {
-    return gather_check(&((struct watch *)arg)->gather, "watch");
+    struct gather *gather = &((struct watch *)arg)->gather;
+    cmd_allow_rebuilt_cluster(&gather->options.source, true);
+    return gather_check(gather, "watch");
 }
 
 static int start(const struct cmd_command *self, int argc, char **argv)

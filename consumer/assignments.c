@@ -49,6 +49,13 @@ static void append(krc *handle, struct krc_assigned_partition *assigned)
     krc_run_continues(handle);
 }
 
+/* The tools read short ranges also for views that have no end. */
+void krc_note_end(krc *handle, int64_t until)
+{
+    if (handle->client != NULL && !handle->is_of_tool && until != KRC_NO_END)
+        handle->client->cluster.metadata.ids.has_end = true;
+}
+
 int krc_add_assigned(krc *handle, struct krc_topic *topic, const struct krc_log_place *log,
                      int32_t partition, int64_t start, int64_t until,
                      struct krc_assigned_partition **out, krc_error *error)
@@ -74,6 +81,7 @@ int krc_add_assigned(krc *handle, struct krc_topic *topic, const struct krc_log_
         .finished_to = -1, .last_offset = -1, .first_end = -1, .refused_at = INT64_MIN};
     assigned->origin = krc_origin_at(start);
     assigned->until = until;
+    krc_note_end(handle, until);
     assigned->count_to_record = -1;
     assigned->last_commit = -1;
     assigned->divergence = assigned->held.offset = assigned->held.noted = -1;

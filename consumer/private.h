@@ -174,6 +174,9 @@ struct krc_cluster_here krc_handle_here(const krc *handle);
 struct krc_assigned_partition *krc_find_assigned(const krc *handle, const char *topic,
                                                  int32_t partition);
 
+/* A run that has an end stays in its cluster.  Call it for each end that the application gives. */
+void krc_note_end(krc *handle, int64_t until);
+
 /*
  * Adds an assigned partition, either of `topic` in a cluster, whose metadata need not be known yet,
  * or of `log` in a log directory.

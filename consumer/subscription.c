@@ -223,6 +223,7 @@ static int add_subscription(krc *handle, const char *topic, int64_t start, int64
     *s = (struct krc_topic_subscription){
         .handle = handle, .start = start, .until = until, .next = handle->subscriptions};
     memcpy(s->topic, topic, size);
+    krc_note_end(handle, until);
     int rc = krc_discovery_open(&s->discovery, &handle->client->cluster.metadata, topic,
                                 handle->config->exclude_internal_topics != 0, error);
     if (rc < 0) {

@@ -62,6 +62,7 @@ int cmd_source_init(struct cmd_source *source)
     }
     cmd_trace_config(config);
     config->times_each_response = true;
+    cmd_allow_rebuilt_cluster(source, false);
     krc_config_set_findings(config, cmd_findings());
     krc_config_set_interrupt(config, cmd_stop_when_closed, NULL);
     return CMD_DONE;

@@ -94,6 +94,12 @@ bool cmd_awaits_time(const struct cmd_source *source);
 /* Whether the run also reads what is written after its start. */
 bool cmd_awaits_more(const struct cmd_source *source);
 
+/* Only a command without an end may continue if its bootstrap address comes to lead to another cluster. */
+static inline void cmd_allow_rebuilt_cluster(struct cmd_source *source, bool allows)
+{
+    source->config->confinement.cluster_id = allows ? NULL : "";
+}
+
 /* Checks that the flags are consistent with each other, and that they name a source of records. */
 int cmd_source_check(struct cmd_source *source, const char *command);
 

@@ -57,7 +57,7 @@ struct krc_confinement {
     /* Whether a group member subscribes to a topic.  It is called from any thread. */
     bool (*covers)(void *arg, const char *topic, bool is_internal);
     void *arg;
-    const char *advice; /* what to do if another cluster is refused */
+    const char *advice; /* what to do if another cluster is refused; NULL: the usual advice */
 };
 
 struct krc_client;

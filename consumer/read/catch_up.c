@@ -238,6 +238,8 @@ int krc_begin_catching_up(krc *handle, krc_error *error)
     krc_restart_wait(&handle->ending);
     c->failure.code = KRC_OK;
     c->is_running = true; /* so that the caller ends it after an error */
+    if (handle->client != NULL)
+        handle->client->cluster.metadata.ids.is_catching_up = true;
     KRC_TRY(ask_for_ends(handle, error));
     KRC_TRY(krc_retry_refused(handle, error));
     krc_run_continues(handle);
@@ -270,6 +272,8 @@ void krc_end_catching_up(krc *handle)
 {
     forget_ends(handle);
     handle->reader.catching_up.is_running = false;
+    if (handle->client != NULL)
+        handle->client->cluster.metadata.ids.is_catching_up = false;
     krc_restart_wait(&handle->ending);
 }
 

@@ -91,6 +91,11 @@ class Link(Network):
     def disconnect(self):
         shut(*self.sockets)
 
+    def switch_to(self, broker):
+        """As when a port-forward is restarted with another target."""
+        self.broker, self.addresses = broker, (address_bytes(broker), address_bytes(self.port))
+        self.disconnect()
+
     def cut(self):
         """From now on, connections are refused."""
         shut(self.listener)

@@ -80,8 +80,9 @@ class Run(Step):
     says      a pattern that its messages match.
 
     `meanwhile` is a moment, and the steps that happen while the run is held there.  `network` is
-    "dead", or "foreign" if the advertised address leads to another cluster.  A run without an end
-    is stopped once it has the records, unless it is expected to fail."""
+    "dead", "foreign" if the advertised address leads to another cluster, or "switching" for the
+    fault `address_changes_cluster`.  A run without an end is stopped once it has the records,
+    unless it is expected to fail."""
 
     is_judged = True
 
@@ -90,7 +91,7 @@ class Run(Step):
     ):
         self.status, self.records, self.group, self.says = status, records, group, says
         self.meanwhile, self.network, self.options = meanwhile, network, Options(**more)
-        self.is_private, self.needs_spare = bool(meanwhile), network == "foreign"
+        self.is_private, self.needs_spare = bool(meanwhile), network in ("foreign", "switching")
         self.differences = []
 
     def but(self, ways, because, **changes):
@@ -183,10 +184,11 @@ class Process:
         self.stderr = cell.folder / f"stderr-{cell.runs}"
         self.link = self.foreign = self.popen = None
         self.had = set(cell.output.labels()) if self.is_endless else set()
-        if run.network == "foreign":
+        if run.needs_spare:
             self.foreign = stack.enter_context(Link(scene.world.spare.port))
         if run.network or run.meanwhile or run.options.timeout or self.is_endless:
-            self.link = stack.enter_context(Link(scene.cluster.port, self.foreign))
+            advertised = self.foreign if run.network == "foreign" else None
+            self.link = stack.enter_context(Link(scene.cluster.port, advertised))
         if run.network == "dead":
             self.link.cut()
         if run.meanwhile:
@@ -365,6 +367,10 @@ def cluster_hangs(process):
 
 def connections_break(process):
     process.link.disconnect()
+
+
+def address_changes_cluster(process):
+    process.link.switch_to(process.foreign.port)
 
 
 def krc_is_killed(process):

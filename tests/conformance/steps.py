@@ -183,12 +183,14 @@ class Grant(Step):
 @dataclass
 class Deny(Step):
     topic: str
+    operation: str = "ALL"
 
     def excuse(self, way, before):
         return "a backup runs with an operator's permissions" if way.job == "backup" else None
 
     def play(self, scene, cells):
-        scene.cluster.set_acl(ResourceType.TOPIC, scene.topic(self.topic), "ALL", allows=False)
+        name = scene.topic(self.topic)
+        scene.cluster.set_acl(ResourceType.TOPIC, name, self.operation, allows=False)
 
 
 class AnotherMember(Step):

@@ -7,7 +7,8 @@ recreated.  Take an outcome from the manual, never from what krc does.  README.m
 
 from runs import (
     ANY, ANY_ERROR, FAILED, INCOMPLETE, KILLED, LOST, OK, RECREATED, REFUSED, After, Before,
-    Earlier, Idle, Run, Verify, cluster_dies, cluster_hangs, connections_break, krc_is_killed,
+    Earlier, Idle, Run, Verify, address_changes_cluster, cluster_dies, cluster_hangs,
+    connections_break, krc_is_killed,
 )
 from scene import Row
 from steps import (
@@ -36,6 +37,15 @@ def gives_up(fault):
     run.but("member, read, sql", "its commit to the group may fail first", status=ANY_ERROR)
     run.but("member replay, member backup", "another member may have its partition", records=ANY)
     return run.but("backup", BACKUP_FAILS, status=FAILED)
+
+
+def later_topic(**start):
+    """The topic b is created between two runs.  Only a wider pattern selects the old topic c."""
+    yield from (Create("a"), Create("c"), Write("a0:0-9 c0:0-2"))
+    yield Earlier(OK, "", group=ANY, topics="^a|b", **start)
+    yield from (Create("b"), Write("a0:10 b0:0-1 b0:2-6"), Expire("b0:0-1"))
+    yield Run(OK, "a0:10 b0:2-6", topics="^a|b", says="", **start)
+    yield Run(OK, "a0:10 b0:2-6", group=ANY, topics="^a|b|c", says="", **start)
 
 
 # fmt: off
@@ -135,6 +145,13 @@ ROWS = [
         Create(), Write("a0:0-99"), SetGroup("a0:60"), Expire("a0:0-69"),
         Run(LOST, "a0:70-99", says="60 to 69"),
         Run(OK, "a0:70-99")),
+
+    Row("group-offset-beyond-end", "A member says how to move an offset that the log lacks.",
+        Only("member replay", "the others ignore the group, or reset their position"),
+        Create(), Write("a0:0-9"), SetGroup("a0:50"),
+        Run(FAILED, "", group="a0:50", says="krc offsets reset -g .* --to-earliest"),
+        SetGroup("a0:0"),
+        Run(OK, "a0:0-9")),
 
     Row("group-offset-rewound", "An output that has a position keeps it.",
         Only("member bucket, sql", "elsewhere the group decides which output has a record"),
@@ -317,6 +334,20 @@ ROWS = [
         Create("b"), Write("b0:0-4"),
         Run(OK, "a0:0-9 b0:0-4", topics="^a|b")),
 
+    Row("pattern-later-topic", "A topic that a pattern gains is read from its log start.",
+        ONLY_REPLAYS, *later_topic(start=LATEST)),
+
+    Row("pattern-later-topic-member", "So it is for a member that starts at the end.",
+        Only("member replay", "the others take their start from an option"),
+        *later_topic(properties=("auto.offset.reset=latest",))),
+
+    Row("pattern-later-topic-relative", "So it is with a relative start.",
+        ONLY_REPLAYS, Create("a"), Write("a0:0-9", hourly=True),
+        Earlier(OK, "a0:5-9", topics="^a|b", start=hour(4.5, relative=True)),
+        Create("b"), Create("c"), Write("b0:0-6 c0:0-6", hourly=True),
+        Run(OK, "a0:5-9 b0:0-6", topics="^a|b", start=hour(4.5, relative=True)),
+        Run(OK, "a0:5-9 b0:0-6 c0:5-6", topics="a b c", start=hour(4.5, relative=True))),
+
     Row("pattern-matches-nothing", "A run fails if its only pattern matches nothing.",
         Run(FAILED, "", topics="^a|b", timeout=8)
         .but("read -command, sql", CONSUMERS_WAIT, status=INCOMPLETE)
@@ -337,6 +368,10 @@ ROWS = [
     Row("topic-denied-beside-another", "A denied topic counts like a missing one.",
         NO_LIST, Create("a"), Create("b"), Write("a0:0-9 b0:0-4"), Deny("b"),
         Run(INCOMPLETE, "a0:0-9", topics="a b", timeout=8, says="Read")),
+
+    Row("topic-unreadable-beside-another", "Without Read, a replay fails after the other topics.",
+        ONLY_REPLAYS, Create("a"), Create("b"), Write("a0:0-9 b0:0-4"), Deny("a", "READ"),
+        Run(FAILED, "b0:0-4", topics="a b", timeout=8, says="Read")),
 
     Row("pattern-topic-denied", "A run is incomplete if a topic of its output is now denied.",
         Skip("read", "Kafka hides a group's offsets in a denied topic"),
@@ -395,6 +430,12 @@ ROWS = [
         Create(), Write("a0:0-9"),
         Run(REFUSED, "", network="foreign", says="cluster"),
         Run(OK, "a0:0-9")),
+
+    Row("foreign-bootstrap", "A run with an end fails if its address changes its cluster.",
+        Create(), Write("a0:0-9"),
+        Run(REFUSED, "", network="switching", says="now have",
+            meanwhile=[Before("Fetch"), address_changes_cluster]),
+        Run(OK, "a0:0-9", says="")),
 
     Row("foreign-output", "An output is not continued from another cluster.",
         Skip("read", "a reader's offsets are in the cluster"), Create(), Write("a0:0-9"),

@@ -116,10 +116,43 @@ int krc_admin_need_logs(const krc_admin *admin, const char *job, krc_error *erro
                     job);
 }
 
-int krc_admin_need_writable(const krc_admin *admin, krc_error *error)
+void krc_admin_meet_cluster(krc_admin *admin, const krc *logs)
+{
+    if (logs == NULL || logs->client == NULL || admin->cluster_id[0] != '\0')
+        return;
+    KRC_HOLD(logs);
+    memcpy(admin->cluster_id, logs->client->cluster.metadata.ids.first, sizeof admin->cluster_id);
+}
+
+static int confine_logs(krc *logs, const char *cluster_id, krc_error *error)
+{
+    if (logs == NULL || logs->client == NULL)
+        return KRC_OK;
+    KRC_HOLD(logs);
+    struct krc_cluster *cluster = &logs->client->cluster;
+    struct krc_cluster_ids *ids = &cluster->metadata.ids;
+    logs->config->confinement.cluster_id = cluster_id;
+    krc_cluster_ids_confine(ids, &cluster->link, cluster_id);
+    return krc_cluster_ids_have_failed(ids) ? krc_cluster_ids_explain(ids, &cluster->link, error)
+                                            : KRC_OK;
+}
+
+int krc_admin_stay(krc_admin *admin, krc_error *error)
+{
+    const char **only = &admin->config->confinement.cluster_id;
+    if (*only == NULL || **only == '\0')
+        *only = admin->cluster_id;
+    for (int i = 0; i < KRC_ISOLATIONS; i++)
+        krc_admin_meet_cluster(admin, admin->logs[i]);
+    for (int i = 0; i < KRC_ISOLATIONS; i++)
+        KRC_TRY(confine_logs(admin->logs[i], *only, error));
+    return KRC_OK;
+}
+
+int krc_admin_need_writable(krc_admin *admin, krc_error *error)
 {
     if (admin->store != NULL || krc_admin_has_cluster(admin))
-        return KRC_OK;
+        return krc_admin_stay(admin, error);
     return krc_fail(error, KRC_E_STATE,
                     "cannot change offsets in a log directory: krc only reads it; set "
                     "bootstrap.servers or offset.store.file");
@@ -145,7 +178,9 @@ int krc_admin_logs(krc_admin *admin, enum krc_isolation isolation, krc_refresh_f
         return KRC_OK;
     if (admin->logs[isolation] == NULL)
         KRC_TRY(open_logs(admin, isolation, error));
+    krc_admin_meet_cluster(admin, krc_admin_source(admin));
     KRC_TRY(refresh(admin->logs[isolation], needed, error));
+    krc_admin_meet_cluster(admin, admin->logs[isolation]);
     if (krc_source_is_outdated(admin->logs[isolation])) {
         KRC_TRY(open_logs(admin, isolation, error));
         KRC_TRY(refresh(admin->logs[isolation], needed, error));

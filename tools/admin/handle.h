@@ -26,6 +26,7 @@ struct krc_admin {
     /* The configuration of the internal consumers.  It has no offset store, and forwards notes to
      * this handle. */
     krc_config *config;
+    char cluster_id[64]; /* of the first cluster that the handle has met; "": none so far */
     /* The path of the offset store, or NULL if the handle has no store. */
     char *store;
     /* The properties files that suggested commands need.  Only the command sets and owns them. */
@@ -60,10 +61,17 @@ bool krc_admin_has_logs(const krc_admin *admin);
 
 /*
  * These fail with KRC_E_STATE: the first if the handle has no logs, which `job` needs; the second
- * if its groups are in a log directory.
+ * if its groups are in a log directory.  The second also calls krc_admin_stay.
  */
 int krc_admin_need_logs(const krc_admin *admin, const char *job, krc_error *error) KRC_MUST_USE;
-int krc_admin_need_writable(const krc_admin *admin, krc_error *error) KRC_MUST_USE;
+int krc_admin_need_writable(krc_admin *admin, krc_error *error) KRC_MUST_USE;
+
+/* From now on, the handle and the consumers with its configuration refuse all clusters but its first.
+ * Call it before a change is planned or made.  KRC_E_MISMATCH: the handle has already left that cluster. */
+int krc_admin_stay(krc_admin *admin, krc_error *error) KRC_MUST_USE;
+
+/* Notes the first cluster of a consumer that works for the handle, unless the handle knows one. */
+void krc_admin_meet_cluster(krc_admin *admin, const krc *logs);
 
 /*
  * Gets the consumer of an isolation level, with fresh metadata; NULL: the handle has no logs.  It

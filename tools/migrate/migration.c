@@ -334,6 +334,7 @@ static int check(const struct planning *p)
 {
     const struct krc_committed *row;
     size_t i = 0;
+    KRC_TRY(krc_in_side(KRC_SOURCE, krc_admin_stay(p->source, p->error), p->error));
     KRC_TRY(krc_in_side(KRC_TARGET, krc_admin_need_writable(p->target, p->error), p->error));
     KRC_TRY(require_both_logs(p));
     while ((row = krc_committed_at(p->offsets, i)) != NULL && row->offset < 0)

@@ -5,6 +5,7 @@
 #include "consumer/source/history.h"
 #include "output/policy.h"
 #include "replay/added.h"
+#include "replay/later_topics.h"
 #include "scope/scope.h"
 
 /* ---- The start ------------------------------------------------------------------------------- */
@@ -15,9 +16,9 @@ struct krc_start_choice krc_choose_start(struct krc_start_facts f)
     bool is_fixed = f.asked >= 0 && !f.is_relative;
     if (f.has_position)
         return (struct krc_start_choice){.start = KRC_STORED};
-    if (is_fixed || !f.is_added)
+    if (is_fixed || (!f.is_added && !f.is_later))
         return (struct krc_start_choice){f.asked, .asks_group = f.may_ask_group};
-    return (struct krc_start_choice){KRC_STORED, f.may_ask_group, .is_added = true};
+    return (struct krc_start_choice){KRC_STORED, f.may_ask_group, f.is_added, !f.is_added};
 }
 
 int krc_writer_load_note(struct krc_partition_writer *w, krc_error *error)
@@ -52,13 +53,15 @@ int krc_writer_assign(struct krc_partition_writer *w, const struct krc_start *po
     int32_t first_count = w->note.first.partitions;
     const struct krc_start_choice choice = krc_choose_start((struct krc_start_facts){
         w->start, krc_start_is_relative(&run->range), position->found, may_ask_group(run),
-        .is_added = first_count > 0 && w->place.partition >= first_count});
+        .is_added = first_count > 0 && w->place.partition >= first_count,
+        .is_later = krc_run_is_later_topic(run, w->place.topic)});
     /* A group's offset may expire, and a partition may be added, before the next record arrives. */
     bool lacked_count = is_stored && !had_count && first_count > 0 && !w->has_other_metadata;
     w->has_unstored_facts |= choice.asks_group || (lacked_count && run->protocol->propose == NULL);
     w->tracker.source->asks_group = choice.asks_group;
     w->tracker.is_added = choice.is_added;
-    if (choice.is_added)
+    w->tracker.is_new = choice.is_later;
+    if (choice.is_added || choice.is_later)
         w->start = KRC_EARLIEST;
     return krc_tracker_assign(&w->tracker, choice.start, position, error);
 }

@@ -15,13 +15,14 @@ struct krc_start_facts {
     bool has_position;
     bool may_ask_group; /* the run is a member, and has not asked its group yet */
     bool is_added;      /* the topic has got the partition since the output's first run */
+    bool is_later;      /* a pattern has come to match the topic since then */
 };
 
 /* The first of these that exists is the start: the position, the group's offset if `asks_group` is set,
- * offset 0 if `is_added` is set, and what `start` names. */
+ * offset 0 if `is_added` is set, the log start if `is_later` is set, and what `start` names. */
 struct krc_start_choice {
     int64_t start; /* as in krc_assign */
-    bool asks_group, is_added;
+    bool asks_group, is_added, is_later;
 };
 
 struct krc_start_choice krc_choose_start(struct krc_start_facts facts);

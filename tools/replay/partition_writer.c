@@ -271,6 +271,14 @@ static int refuse_divergence(const struct krc_partition_writer *writer, krc_erro
                         "%s-%d was recreated before any of its records were read: run the replay "
                         "again to read the new topic",
                         writer->place.topic, (int)writer->place.partition);
+    if (writer->committed.to < 0 && writer->run->options->join)
+        return krc_fail(error, KRC_E_TRUNCATED,
+                        "%s-%d ends before the group's offset, or was truncated before the first "
+                        "commit: stop the group's members, move that offset with krc offsets reset "
+                        "-g %.200s -t %s -p %d --to-earliest --execute, and run the replay again",
+                        writer->place.topic, (int)writer->place.partition,
+                        writer->run->config->group_id, writer->place.topic,
+                        (int)writer->place.partition);
     if (writer->committed.to < 0)
         return krc_fail(error, KRC_E_TRUNCATED,
                         "%s-%d ends before the start offset, or was truncated before the first "
@@ -601,13 +609,22 @@ int krc_writer_begin(struct krc_partition_writer *writer, struct krc_source *sou
     return krc_writer_assign(writer, &start, error);
 }
 
+/* Whether a member with an end may not read the partition.  It does not commit its start then, because
+ * the group would refuse that, too, and a refused commit costs the member its other partitions. */
+static bool is_left_unread(const struct krc_partition_writer *writer, int rc)
+{
+    const krc_replay_options *options = writer->run->options;
+    return options->join && !options->follow && rc == KRC_E_REFUSED && writer->rc >= 0 &&
+           writer->tracker.offsets.state == KRC_FAILED && writer->sink.uncommitted == 0;
+}
+
 /* A failure of one partition's log does not end the others. But a member leaves the group then,
- * so that it does not keep a partition that it cannot read.  One that gives up a tail has an end,
- * and leaves there. */
+ * so that it does not keep a partition that it cannot read.  One that gives up a tail, or has an
+ * end and may not read a topic, leaves at that end. */
 bool krc_writer_fails_alone(const struct krc_partition_writer *writer, int rc)
 {
     if (writer->run->options->join)
-        return rc == KRC_E_FENCED || rc == KRC_E_INCOMPLETE;
+        return rc == KRC_E_FENCED || rc == KRC_E_INCOMPLETE || is_left_unread(writer, rc);
     return source_failed(writer, rc) || rc == KRC_E_FENCED || krc_run_isolates(writer->run, rc);
 }
 
@@ -618,7 +635,8 @@ int krc_writer_finish(struct krc_partition_writer *writer, int rc, struct krc_re
         rc = failed_before(writer, error);
     else if (rc >= 0 || rc == KRC_E_INTERRUPTED)
         rc = finish(writer, error);
-    else if (source_failed(writer, rc) && writer->tracker.offsets.state == KRC_FAILED)
+    else if (source_failed(writer, rc) && writer->tracker.offsets.state == KRC_FAILED &&
+             !is_left_unread(writer, rc))
         (void)finish(writer, NULL); /* the first failure is reported */
     bool has_result = writer->tracker.source != NULL && writer->tracker.offsets.position >= 0;
     *result = has_result ? result_of(writer) : (struct krc_replay_result){0};

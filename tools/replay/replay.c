@@ -13,6 +13,7 @@
 #include "output/policy.h"
 #include "replay/added.h"
 #include "replay/job.h"
+#include "replay/later_topics.h"
 #include "replay/move_check.h"
 #include "replay/publish.h"
 #include "replay/reported.h"
@@ -264,6 +265,7 @@ static int prepare(struct krc_replay_run *run, krc_error *error)
         KRC_TRY(krc_field_decoder_use_output(run->decoder, run->options->to, error));
     KRC_TRY(take_guard_step(run, krc_file_guard_begin, error));
     KRC_TRY(run->protocol->recover(run, error));
+    KRC_TRY(krc_run_record_first_topics(run, error));
     KRC_TRY(krc_run_count_partitions(run, error));
     return count_records(run, error);
 }
@@ -326,8 +328,11 @@ static int open_decoder(struct krc_replay_run *run, krc_error *error)
 static int find_source(struct krc_replay_run *run, krc_error *error)
 {
     const krc_config *config = run->config;
-    if (config->log_dir_count == 0)
-        return krc_replay_connect(run, &run->client, error);
+    if (config->log_dir_count == 0) {
+        KRC_TRY(krc_replay_connect(run, &run->client, error));
+        memcpy(run->cluster_id, run->client->cluster.metadata.ids.id, sizeof run->cluster_id);
+        return KRC_OK;
+    }
     krc_use_archives();
     KRC_TRY(krc_places_open(&run->places, config, error));
     krc_log_places_report(&run->places, krc_run_note_kind, run);
@@ -427,6 +432,7 @@ static int resolve_scope(struct krc_replay_run *run, struct resolved_options *r,
     r->scope.fail = fail_unresolved;
     r->scope.arg = run;
     KRC_TRY(krc_scope_resolve(&r->scope, run->config, &r->ranges, error));
+    memcpy(run->cluster_id, r->ranges.cluster_id, sizeof run->cluster_id);
     options->partitions = r->ranges.list;
     options->partition_count = r->ranges.count;
     options->follow_until =
@@ -442,6 +448,15 @@ static int resolve_scope(struct krc_replay_run *run, struct resolved_options *r,
 
 /* ---- The calls ------------------------------------------------------------------------------ */
 
+static void confine_if_ending(struct krc_replay_run *run)
+{
+    bool has_end =
+        !run->options->follow || run->options->follow_until != 0 || run->range.until != KRC_NO_END;
+    const char **only = &run->config->confinement.cluster_id;
+    if (has_end && (*only == NULL || **only == '\0'))
+        *only = run->cluster_id;
+}
+
 static int check_and_run(struct krc_replay_run *run, struct resolved_options *resolved,
                          krc_error *error)
 {
@@ -455,6 +470,7 @@ static int check_and_run(struct krc_replay_run *run, struct resolved_options *re
     KRC_TRY(check_names(run->options, error));
     KRC_TRY(check_options(run, error));
     KRC_TRY(open_decoder(run, error));
+    confine_if_ending(run);
     if (resolved->scope.topics != NULL && !run->options->join)
         KRC_TRY(resolve_scope(run, resolved, error));
     run->config->has_window_starts = run->range.start_kind == KRC_START_TIME;
@@ -487,6 +503,7 @@ static int replay(const krc_config *config, const krc_replay_options *options,
     krc_places_close(&run.places);
     krc_partition_map_free(&run.deleted_starts);
     free(run.member_id);
+    krc_topic_set_free(&run.first_topics);
     free(run.counted.list);
     krc_partition_map_free(&run.counted.indexes);
     krc_losses_end(&run.losses, config->new_losses_only);

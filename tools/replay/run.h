@@ -47,6 +47,7 @@ struct krc_replay_run {
     struct krc_partition_map deleted_starts; /* the places that may lack a window's first records */
     /* The first job's connections to the cluster, or NULL if the source is log directories. */
     struct krc_client *client;
+    char cluster_id[64]; /* of the cluster in which a run with an end stays; "": not known yet */
     /* The decoder of keys and values, or NULL if they are not decoded. */
     struct krc_field_decoder *decoder;
     /* Copies the records' schemas into the archive, or is NULL if schemas are not saved. */
@@ -61,6 +62,8 @@ struct krc_replay_run {
         size_t count;
         struct krc_partition_map indexes;
     } counted;
+    /* The output's patterns, and the topics that they have matched at first (replay/later_topics.h). */
+    struct krc_topic_set first_topics;
     const struct krc_commit_ops *protocol;
     struct krc_committer committer;
     /* The writer whose turn it is, if the output is a SQLite table. */

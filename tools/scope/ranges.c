@@ -188,6 +188,7 @@ int krc_scope_resolve(const struct krc_scope *scope, krc_config *config, struct 
     int rc = krc_scope_list(scope, handle, ranges, error);
     if (rc >= 0)
         rc = keep_range_names(ranges, error);
+    snprintf(ranges->cluster_id, sizeof ranges->cluster_id, "%s", krc_cluster_name(handle));
     snprintf(wait_ms, sizeof wait_ms, "%lld", (long long)handle->config->window_wait_ms);
     if (rc >= 0 && handle->config->window_wait_ms != config->window_wait_ms)
         rc = krc_config_set(config, "window.wait.ms", wait_ms, error);

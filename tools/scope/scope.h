@@ -38,6 +38,7 @@ struct krc_ranges {
     struct krc_replay_partition *list;
     size_t count;
     struct krc_arena names;
+    char cluster_id[64]; /* krc_scope_resolve sets it to the cluster that has these offsets */
 };
 
 /* Whether the start is relative to the end of the log or to the clock, so that each run has another. */

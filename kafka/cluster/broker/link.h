@@ -23,7 +23,7 @@ struct krc_cluster_settings {
     const char *client_id, *rack, *group;
     /* If not NULL, metadata with another cluster id is refused.  "" stands for the first id. */
     const char *only_cluster;
-    const char *only_cluster_advice; /* the end of that error's message */
+    const char *only_cluster_advice; /* the end of that error's message; NULL: the usual one */
     bool read_committed;
     bool auto_create_topics;
     bool rebootstrap; /* metadata.recovery.strategy */

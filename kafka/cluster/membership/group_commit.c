@@ -223,18 +223,21 @@ static bool is_deleted(const struct krc_commit_entry *entry, const struct krc_uu
 }
 
 /* Removes deleted topics from the request.  Before version 10, a new topic of the same name would
- * accept the deleted topic's offsets.  Returns true if nothing is left to send. */
+ * accept the deleted topic's offsets, and so would another cluster.  Returns true if nothing is left to send. */
 static bool drop_deleted(struct krc_request *request)
 {
     struct krc_group_commit *commit = request->arg;
     struct krc_offset_commit_request *r = &commit->body;
+    struct krc_metadata *metadata = commit->requests->metadata;
     int32_t kept = 0;
+    if (metadata->ids.has_old_topics)
+        krc_metadata_refresh(metadata);
     for (size_t at = 0, t = 0, count; at < commit->count; at += count) {
         struct krc_commit_entry *entries = &commit->entries[at];
         count = same_topic(commit, at);
         if (entries->is_dropped)
             continue;
-        bool drops = is_deleted(entries, &r->topics[t].id);
+        bool drops = metadata->ids.has_old_topics || is_deleted(entries, &r->topics[t].id);
         for (size_t i = 0; drops && i < count; i++) {
             entries[i].is_dropped = commit->has_dropped = true;
             entries[i].error_code = KRC_KAFKA_UNKNOWN_TOPIC_ID;

@@ -31,14 +31,38 @@ static bool advertises_stranger(const struct krc_cluster_ids *ids,
     return false;
 }
 
+/* The client keeps its id, because the owner may still store offsets of that cluster. */
+static void refuse(struct krc_cluster_ids *ids, const char *wanted, const char *found)
+{
+    snprintf(ids->wanted, sizeof ids->wanted, "%.63s", wanted);
+    memcpy(ids->stranger.id, found, sizeof ids->stranger.id);
+    ids->state = KRC_IDS_UNWANTED;
+}
+
 static void adopt(struct krc_cluster_ids *ids, const struct krc_link *link, const char *id)
 {
+    char old[sizeof ids->id];
     const char *only = link->settings.only_cluster;
-    if (only != NULL)
-        snprintf(ids->wanted, sizeof ids->wanted, "%s", *only != '\0' ? only : ids->id);
-    bool is_unwanted = ids->wanted[0] != '\0' && strcmp(ids->wanted, id) != 0;
+    bool stays = only != NULL || ids->has_end || ids->is_catching_up;
+    memcpy(old, ids->id, sizeof old);
+    if (only == NULL || *only == '\0')
+        only = old;
+    if (stays && *only != '\0' && strcmp(only, id) != 0) {
+        refuse(ids, only, id);
+        return;
+    }
+    ids->has_old_topics = old[0] != '\0';
+    if (old[0] == '\0')
+        memcpy(ids->first, id, sizeof ids->first);
     memcpy(ids->id, id, sizeof ids->id);
-    ids->state = is_unwanted ? KRC_IDS_UNWANTED : KRC_IDS_AGREE;
+    ids->state = KRC_IDS_AGREE;
+}
+
+void krc_cluster_ids_confine(struct krc_cluster_ids *ids, struct krc_link *link, const char *id)
+{
+    link->settings.only_cluster = id;
+    if (*id != '\0' && ids->id[0] != '\0' && strcmp(id, ids->id) != 0)
+        refuse(ids, id, ids->id);
 }
 
 static void doubt(struct krc_cluster_ids *ids, const struct krc_node *node, const char *id)
@@ -76,16 +100,21 @@ bool krc_cluster_ids_accept(struct krc_cluster_ids *ids, const struct krc_respon
 int krc_cluster_ids_explain(const struct krc_cluster_ids *ids, const struct krc_link *link,
                             krc_error *error)
 {
-    if (ids->state == KRC_IDS_UNWANTED)
-        return krc_fail(error, KRC_E_MISMATCH,
-                        "the run was started with cluster.id \"%s\", and the brokers now have "
-                        "\"%s\": %s",
-                        ids->wanted, ids->id, link->settings.only_cluster_advice);
+    const char *advice = link->settings.only_cluster_advice;
+    if (advice == NULL)
+        advice = "nothing was read or changed in that cluster; check where bootstrap.servers "
+                 "leads, and start again";
     int rc =
-        krc_fail(error, KRC_E_MISMATCH,
-                 "bootstrap.servers is cluster \"%s\", but its broker's address %s:%d leads to "
-                 "cluster \"%s\": correct advertised.listeners, or the tunnel to that address",
-                 ids->id, ids->stranger.host, (int)ids->stranger.port, ids->stranger.id);
+        ids->state == KRC_IDS_UNWANTED
+            ? krc_fail(error, KRC_E_MISMATCH,
+                       "the run was started with cluster.id \"%s\", and the brokers now have "
+                       "\"%s\": %s",
+                       ids->wanted, ids->stranger.id, advice)
+            : krc_fail(
+                  error, KRC_E_MISMATCH,
+                  "bootstrap.servers is cluster \"%s\", but its broker's address %s:%d leads to "
+                  "cluster \"%s\": correct advertised.listeners, or the tunnel to that address",
+                  ids->id, ids->stranger.host, (int)ids->stranger.port, ids->stranger.id);
     return krc_error_set_kind(KRC_KIND_OTHER_CLUSTER, rc, error);
 }
 

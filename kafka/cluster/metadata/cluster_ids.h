@@ -14,7 +14,8 @@
  *   has the old id, and advertises the address            the client fails for good
  *   has the old id, and no longer advertises the address  the client continues
  *   has a new id                                          the client continues in the new cluster,
- *                                                         unless it has settings.only_cluster
+ *                                                         unless it has an end, or
+ *                                                         settings.only_cluster
  *   does not respond                                      the client fails for good
  *
  * A broker that names no cluster is accepted.
@@ -29,10 +30,14 @@ struct krc_cluster_ids {
         KRC_IDS_AGREE,
         KRC_IDS_DOUBTED,  /* a broker has named another cluster, and `informant` is being asked */
         KRC_IDS_DIFFER,   /* an address leads to another cluster */
-        KRC_IDS_UNWANTED, /* the cluster is not settings.only_cluster */
+        KRC_IDS_UNWANTED, /* the cluster is not the one in which the client must stay */
     } state;
     char id[64];     /* the cluster's id; "": unknown */
-    char wanted[64]; /* with settings.only_cluster, the id that it stands for */
+    char first[64];  /* the id of the client's first cluster */
+    char wanted[64]; /* the id of the cluster in which it must stay */
+    /* Either of these makes the client stay in its present cluster.  The owner sets them. */
+    bool has_end, is_catching_up;
+    bool has_old_topics; /* the topics' metadata still describes an earlier cluster */
     struct krc_node
         *informant; /* the bootstrap server that has named it; NULL: none has responded */
     /* The broker that has named another cluster. */
@@ -45,6 +50,9 @@ struct krc_cluster_ids {
 
 /* Judges the id in a Metadata response.  Returns whether the response may be used. */
 bool krc_cluster_ids_accept(struct krc_cluster_ids *ids, const struct krc_response *answer);
+
+/* Sets settings.only_cluster of a running client, which fails at once if it is in another cluster. */
+void krc_cluster_ids_confine(struct krc_cluster_ids *ids, struct krc_link *link, const char *id);
 
 /* Identifies the brokers of new connections, and settles a doubt.  Call it before anything else is
  * sent.  `awaits_metadata`: a Metadata request is in flight.  Returns when to call again. */

@@ -337,6 +337,7 @@ static void answered(struct krc_metadata *metadata, const struct krc_response *a
     }
     metadata->unanswered_since_ms = -1;
     metadata->fault = NULL;
+    metadata->ids.has_old_topics = false;
     metadata->asked_at_ms = answer->sent_at_ms;
     /* Copy the id now, because handling the response may free the node. */
     int32_t node_id = answer->node->id;

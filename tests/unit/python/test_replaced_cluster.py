@@ -1,4 +1,4 @@
-"""A running Admin goes on in the cluster that has taken over its address, but no restore does."""
+"""A running Admin may look at the cluster that has taken over its address, but not change it."""
 
 import time
 
@@ -7,22 +7,29 @@ import pytest
 import krc
 
 
+def rebuild(brokers, name, topic="t"):
+    for line in f"identify {name}", "clear", f"create {topic} 1", f"produce {topic} 0 0 0 k v k v":
+        brokers.tell(line)
+
+
 @pytest.mark.parametrize("pause", [0, 2.1])
-def test_an_admin_changes_groups_in_the_new_cluster(brokers, caplog, pause):
+def test_an_admin_looks_at_the_new_cluster_but_changes_nothing(brokers, caplog, pause):
     """No broker advertises the bootstrap address, as behind a load balancer."""
     if not pause:
         brokers.tell("shrink")  # so that krc has already asked each broker for its id
-    alias = brokers.address.replace("127.0.0.1", "localhost")
-    with krc.Admin({"bootstrap.servers": alias}) as admin:
-        for offset, topic in (1, "t"), (2, "u"):
-            time.sleep(pause * (offset - 1))
-            brokers.tell("identify", f"cluster-{offset}")
-            brokers.tell("clear")
-            brokers.tell("create", topic, 1)
-            brokers.tell("produce", topic, "0 0 0 k v k v k v")
-            admin.plan_reset("g", to=offset, partitions=topic).apply()
-            assert admin.fetch_offsets("g").to_dict() == {"g": {(topic, 0): offset}}
-    assert "leads to cluster" not in caplog.text
+    servers = {"bootstrap.servers": brokers.address.replace("127.0.0.1", "localhost")}
+    rebuild(brokers, "old")
+    with krc.Admin(servers) as admin:
+        assert admin.fetch_offsets("g").to_dict() == {}
+        time.sleep(pause)
+        rebuild(brokers, "new", "u")
+        with krc.Admin(servers) as fresh:
+            fresh.plan_reset("g", to=2, partitions="u").apply()
+            assert admin.fetch_offsets("g").to_dict() == {"g": {("u", 0): 2}}
+            assert "leads to cluster" not in caplog.text
+            with pytest.raises(krc.errors.MismatchError, match='now have "new"'):
+                admin.plan_reset("g", to=1, partitions="u").apply()
+            assert fresh.fetch_offsets("g").to_dict() == {"g": {("u", 0): 2}}
 
 
 def test_a_restore_writes_only_into_the_cluster_of_its_plan(brokers, tmp_path):

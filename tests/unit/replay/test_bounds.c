@@ -10,10 +10,13 @@ START_TEST(the_first_start_that_exists_wins)
     } rows[] = {
         {{5, .has_position = true, .may_ask_group = true, .is_added = true}, {.start = KRC_STORED}},
         {{KRC_STORED, .may_ask_group = true}, {KRC_STORED, .asks_group = true}},
-        {{KRC_STORED, .may_ask_group = true, .is_added = true}, {KRC_STORED, true, true}},
+        {{KRC_STORED, .may_ask_group = true, .is_added = true}, {KRC_STORED, true, true, false}},
         {{KRC_EARLIEST, .is_added = true}, {KRC_STORED, .is_added = true}},
         {{KRC_LATEST, .is_added = true}, {KRC_STORED, .is_added = true}},
         {{5, .is_relative = true, .is_added = true}, {KRC_STORED, .is_added = true}},
+        {{KRC_LATEST, .is_later = true}, {KRC_STORED, .is_later = true}},
+        {{KRC_LATEST, .is_added = true, .is_later = true}, {KRC_STORED, .is_added = true}},
+        {{5, .is_later = true}, {.start = 5}},
         {{5, .is_added = true}, {.start = 5}},
         {{0, .is_added = true}, {.start = 0}},
         {{5, .is_relative = true}, {.start = 5}},
@@ -21,10 +24,10 @@ START_TEST(the_first_start_that_exists_wins)
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         const struct krc_start_choice got = krc_choose_start(rows[i].facts);
-        ck_assert_msg(got.start == rows[i].choice.start &&
-                          got.asks_group == rows[i].choice.asks_group &&
-                          got.is_added == rows[i].choice.is_added,
-                      "row %zu", i);
+        ck_assert_msg(
+            got.start == rows[i].choice.start && got.asks_group == rows[i].choice.asks_group &&
+                got.is_added == rows[i].choice.is_added && got.is_later == rows[i].choice.is_later,
+            "row %zu", i);
     }
 }
 END_TEST

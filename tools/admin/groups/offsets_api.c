@@ -184,7 +184,7 @@ int krc_admin_describe_groups(krc_admin *admin, const char *group, const krc_opt
 
 /* In a cluster, offsets without a group must not go to a group that happens to be called
  * "default". */
-int krc_admin_check_rows(const krc_admin *admin, const krc_committed_list *offsets,
+int krc_admin_check_rows(krc_admin *admin, const krc_committed_list *offsets,
                          const krc_options *options, krc_error *error)
 {
     const struct krc_committed *row;

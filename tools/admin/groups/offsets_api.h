@@ -14,7 +14,7 @@ int krc_admin_read(krc_admin *admin, const char *group, krc_committed_list **off
                    krc_group_list **groups, krc_error *error) KRC_MUST_USE;
 
 /* Runs the checks of krc_admin_set_offsets that need no logs.  `options` only supplies labels. */
-int krc_admin_check_rows(const krc_admin *admin, const krc_committed_list *offsets,
+int krc_admin_check_rows(krc_admin *admin, const krc_committed_list *offsets,
                          const krc_options *options, krc_error *error) KRC_MUST_USE;
 
 /* Commits a list of offsets.  An offset store uses the `reason`, `before` and `replaces` of `how`.

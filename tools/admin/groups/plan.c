@@ -396,6 +396,7 @@ static int apply(krc_admin *admin, krc_plan *plan, krc_error *error)
                         "or for a migration with the target's handle");
     if (has_status(plan, KRC_CHANGE_APPLIED) && !has_status(plan, KRC_CHANGE_PLANNED))
         return krc_fail(error, KRC_E_STATE, "the plan was applied already: make a new one");
+    KRC_TRY(name_side(plan, krc_admin_stay(admin, error), error));
     struct krc_committed_place how = {.reason = plan->kind->reason};
     if (plan->kind->prepare != NULL)
         KRC_TRY(name_side(plan, plan->kind->prepare(admin, plan, &how, error), error));

@@ -274,6 +274,7 @@ static int abort_selected(struct listing *l, const krc_committed_list *selection
                           int64_t first_offset)
 {
     const struct krc_transaction *t = NULL;
+    KRC_TRY(krc_admin_stay(l->admin, l->error));
     KRC_TRY(find_open(l, selection, first_offset, &t));
     if (!krc_option_number(l->options, KRC_OPTION_INCLUDE_OPEN))
         KRC_TRY(check_hanging(l, t));

@@ -1,8 +1,6 @@
 /*
  * The public calls of a restore.  They connect to the target on their own, with settings for this job.
  */
-#include <stdio.h>
-
 #include "admin/calls.h"
 #include "backup/restore/earlier_point.h"
 #include "backup/restore/own_point.h"
@@ -112,9 +110,6 @@ static int connect_to_target(krc_restore *r)
     /* A fixed buffer would limit what a connection carries in a round trip. */
     if (!krc_config_given(config, "send.buffer.bytes"))
         KRC_TRY(krc_config_set(config, "send.buffer.bytes", "-1", r->error));
-    config->confinement = (struct krc_confinement){
-        r->target_id, .advice = "nothing was written to that cluster; check where "
-                                "bootstrap.servers leads, and run the restore again"};
     KRC_TRY(krc_open_for_tool(&r->logs, config, r->error));
     r->client = r->logs->client;
     return KRC_OK;
@@ -192,7 +187,7 @@ static int open_and_plan(krc_restore *r)
     KRC_TRY(krc_restore_resume_point(r));
     KRC_TRY(krc_input_list_parts(&r->backup, named_by, r->error));
     int rc = krc_restore_make_plan(r);
-    snprintf(r->target_id, sizeof r->target_id, "%s", krc_cluster_name(r->logs));
+    krc_admin_meet_cluster(r->admin, r->logs);
     return rc;
 }
 
@@ -207,6 +202,7 @@ static int plan(krc_restore *r)
         return krc_fail(r->error, KRC_E_INVALID, "%s needs %s, which records what was restored",
                         krc_option_label(r->options, KRC_OPTION_STANDBY),
                         krc_option_label(r->options, KRC_OPTION_STORE));
+    KRC_TRY(krc_admin_stay(r->admin, r->error));
     r->admin_id = r->admin->id;
     size_t count;
     const char *const *excluded = krc_option_values(r->options, KRC_OPTION_EXCLUDE, &count);

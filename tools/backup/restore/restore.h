@@ -197,7 +197,6 @@ struct krc_restore {
      * restoring. */
     krc *logs;
     struct krc_client *client;
-    char target_id[64]; /* of the cluster for which the plan was made; "": there is no plan yet */
     struct krc_store *store;
     krc_error *error;
 };

@@ -230,6 +230,41 @@ START_TEST(of_find_coordinator_for_a_commit)
 }
 END_TEST
 
+/* A broker that is starting up responds like this. */
+static void withhold_topics(enum krc_api_name api, void *response)
+{
+    struct krc_metadata_response *r = response;
+    if (api == KRC_API_METADATA && r->topic_count > 0)
+        r->broker_count = 0;
+}
+
+/* Before version 10 a commit has no topic ids, so the new cluster would accept it. */
+START_TEST(of_a_commit_that_meets_another_cluster)
+{
+    struct krc_commit_entry entry = {.partition = 1, .offset = 5, .epoch = -1};
+    struct krc_group_commit by_nobody = {.entries = &entry, .count = 1};
+    krc_error error;
+    owner_open(true);
+    sim_start("n1");
+    entry.topic = krc_topic_want(&sim.cluster.metadata, "t");
+    by_nobody.coordinator = krc_coordinator_of(&sim.cluster.coordinators, KRC_GROUP, "g");
+    sim_run(1000);
+    for (int i = 0; i < 2; i++) {
+        entry.offset = 5 + i;
+        ck_assert_int_eq(krc_group_commit_begin(&by_nobody, &sim.cluster.requests, &error), KRC_OK);
+        sim_run(5000);
+        ck_assert_int_eq(by_nobody.request.rc, i == 0 ? KRC_OK : KRC_E_REFUSED);
+        krc_group_commit_end(&by_nobody);
+        world.cluster_id = "successor";
+        world.edit = withhold_topics;
+        for (struct krc_conn *conn = sim.cluster.nodes.conns; conn != NULL; conn = conn->next)
+            krc_conn_close(conn, "the tunnel was restarted");
+    }
+    ck_assert_int_eq(world.topics[0].partitions[1].committed, 5);
+    owner_close();
+}
+END_TEST
+
 /* Replaces the assignment by invalid bytes. */
 static void spoil_assignment(enum krc_api_name api, void *response)
 {
@@ -277,6 +312,7 @@ int main(void)
                                   of_offset_commit,
                                   of_find_coordinator,
                                   of_find_coordinator_for_a_commit,
+                                  of_a_commit_that_meets_another_cluster,
                                   of_an_invalid_assignment,
                                   of_an_invalid_subscription};
     return run_tests("group/errors", tests, sizeof tests / sizeof *tests, nothing, nothing);
