@@ -45,7 +45,7 @@ def hours_in(out):
 
 
 def assert_hours(work, cases, *flags, path="value.t"):
-    """Each case is a value and its hour.  None is OWN, with status 3.  Returns what krc has said."""
+    """Each case is a value and its hour; None is OWN, with status 3.  Returns krc's messages."""
     out = work / f"out-{len(list(work.iterdir()))}"
     logs = write_log(work / "logs", [Record(value, timestamp=OWN_TIME) for value, _ in cases])
     by_field = "--partition-by=hour", "--time-field", path
@@ -55,7 +55,7 @@ def assert_hours(work, cases, *flags, path="value.t"):
     assert done.returncode == 3 * has_fault, said
     found = list(zip([value for value, _ in cases], hours_in(out), strict=True))
     assert found == [(value, hour or OWN) for value, hour in cases]
-    reported = re.findall(r"(\d+) records? ha(?:s|ve) no (?:field|usable time in) .*, first at", said)
+    reported = re.findall(r"(\d+) records? \w+ no (?:field|usable time in) .*, first at", said)
     assert sum(map(int, reported)) == [hour for _, hour in cases].count(None), said
     return said
 

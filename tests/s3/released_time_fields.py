@@ -46,12 +46,12 @@ def flags(folder, name):
 
 
 def without_times(folder):
-    """Writes a log whose records the releases sort in different ways, and returns a replay's flags."""
+    """Writes a log that the releases sort in different ways, and returns a replay's flags."""
     values = [{"at": TIME}, {}, {"at": "1970-01-01T00:00:00Z"}, {"at": None}] * 3
     times = [TIME] * 4 + [-1] * 4 + [TIME] * 4
     pairs = zip(values, times, strict=True)
-    logs = write_log(folder, [Record(json.dumps(it).encode(), timestamp=time) for it, time in pairs])
-    return "-d", logs, "--partition-by=day", "--time-field=value.at"
+    records = [Record(json.dumps(value).encode(), timestamp=time) for value, time in pairs]
+    return "-d", write_log(folder, records), "--partition-by=day", "--time-field=value.at"
 
 
 def kill_halfway(folder, name):

@@ -13,6 +13,7 @@ from recordings import RELEASES, play
 from released_time_fields import COUNT, REPLAYS, flags, without_times
 
 SAMPLES = sorted(RELEASES.glob("*-time-fields.tar.xz"))
+WITHOUT_TIMES = sorted(RELEASES.glob("*-no-times.json.gz"))
 CASES = [(path, name) for path in SAMPLES for name in REPLAYS]
 CASES.remove((RELEASES / "473d5679-time-fields.tar.xz", "paths"))  # it took only one path
 EACH_REPLAY = pytest.mark.parametrize(
@@ -75,7 +76,7 @@ def test_killed_in_a_bucket(minio, proxy, sample, name):
         assert_each_once_in_its_day(prefix.download(sample / str(count)), name)
 
 
-@pytest.mark.parametrize("path", sorted(RELEASES.glob("*-no-times.json.gz")), ids=lambda it: it.name)
+@pytest.mark.parametrize("path", WITHOUT_TIMES, ids=lambda it: it.name)
 def test_missing_files_are_written_by_the_rules_of_their_release(minio, proxy, tmp_path, path):
     requests = json.loads(gzip.decompress(path.read_bytes()))
     whole, prefix = Prefix(minio), Prefix(minio)
