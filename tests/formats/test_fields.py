@@ -314,3 +314,28 @@ def test_a_decoded_key(tmp_path):
     assert not (tmp_path / "out").exists()
     for flag in "--where=key.id=42", '--key={"id":42}', '--key={"id": 42}':
         assert offsets(logs, flag, "--decode=json") == [1]
+
+
+def test_a_decimal_of_variable_scale_in_avro(topic):
+    name = "io.debezium.data.VariableScaleDecimal"
+    number = record(name, scale="int", value="bytes") | {"connect.name": name}
+    serialize = topic.avro(record("R", kg=["null", number]))
+    parts = [(1, b"\5"), (1, b"\x0f"), (0, b"\x0a"), (0, b"")]
+    logs = topic.write([serialize({"kg": {"scale": s, "value": v}}) for s, v in parts]).logs
+    for condition, wanted in ("=1.50", [1]), (">1", [1, 2]), ("!=10", [0, 1, 3]), (".scale=1", [0, 1]):
+        assert offsets(logs, *topic.decode, f"--where=value.kg{condition}") == wanted
+    cells = table(logs, "value.kg", *topic.decode)[1:]
+    assert cells == [["0.5"], ["1.5"], ["10"], ['{"scale":0,"value":""}']]
+
+
+@pytest.mark.parametrize("first", [b'"7"', b"null"])
+def test_a_new_output_that_compares_only_other_kinds_is_refused(tmp_path, first):
+    prices = [Record(b'{"price":%s}' % price) for price in (first, b'"12.5"')]
+    logs, out = write_log(tmp_path / "logs", prices), tmp_path / "out"
+    words = "replay", "-qd", logs, "--where=value.price>10", "--to"
+    assert b"only values of another kind" in krc(*words, out, status=2).stderr
+    assert not out.exists()
+    krc(*words, tmp_path / "unchecked", "-Xrecord.filter.check.paths=false")
+    write_log(logs, [*prices, Record(b'{"price":11}'), *prices * 60])
+    assert not krc(*words, out).stderr
+    assert offsets(out) == [2]

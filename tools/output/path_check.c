@@ -32,7 +32,7 @@ struct path_check {
     struct krc_field_finder finder;
     int64_t bytes_left;
     struct krc_time_sample times;
-    bool follows_doubts; /* the scan is only for the texts of conditions */
+    enum { SEE_PATHS, JUDGE_TEXTS, SETTLE_DOUBTS } goal; /* of a scan for conditions */
     bool has_decoder_failed;
 };
 
@@ -43,6 +43,24 @@ static void ignore_note(void *arg, enum krc_kind kind, const char *topic, const 
 
 /* ---- Records --------------------------------------------------------------------------------- */
 
+/* A consumer only warns of a comparison that meets other kinds, but an output would remember it. */
+static int check_kinds(const struct path_check *c, krc_error *error)
+{
+    krc_error why;
+    if (c->out == NULL ||
+        krc_condition_check_kinds(krc_selection_text_check(c->selection), &why) >= 0)
+        return KRC_OK;
+    return krc_fail(error, KRC_E_INVALID,
+                    "%.600s; if later records differ, add -X record.filter.check.paths=false",
+                    why.message);
+}
+
+static bool has_doubts(const struct path_check *c)
+{
+    krc_error why;
+    return krc_selection_text_check(c->selection)->doubts > 0 || check_kinds(c, &why) < 0;
+}
+
 /* Returns 1 once nothing is left to prove. */
 static int examine(struct path_check *c, krc_error *error)
 {
@@ -51,7 +69,9 @@ static int examine(struct path_check *c, krc_error *error)
         struct krc_condition_check *texts = krc_selection_text_check(c->selection);
         KRC_TRY(krc_selection_survey(c->selection, &c->finder, error));
         KRC_TRY(krc_condition_check_record(texts, &c->finder, error));
-        return c->follows_doubts ? texts->doubts == 0 : krc_selection_is_proven(c->selection);
+        return c->goal == SEE_PATHS     ? krc_selection_is_proven(c->selection)
+               : c->goal == JUDGE_TEXTS ? texts->unsettled == 0
+                                        : !has_doubts(c);
     }
     int is_selected =
         krc_select_record(c->selection, c->decoder, c->finder.place, record, true, error);
@@ -169,15 +189,17 @@ static int look_for_paths(struct path_check *c, krc_error *error)
 static int follow_doubts(struct path_check *c, krc_error *error)
 {
     struct krc_condition_check *texts = krc_selection_text_check(c->selection);
-    c->follows_doubts = true;
     for (size_t i = 0; i < c->count; i += 2)
         if (i == 0 || strcmp(c->logs[i].topic, c->logs[i - 2].topic) != 0)
             KRC_TRY(krc_condition_check_versions(texts, c->decoder, c->logs[i].topic, error));
-    if (texts->doubts > 0)
+    c->goal = JUDGE_TEXTS;
+    if (texts->unsettled > 0)
         KRC_TRY(read_logs(c, true, error));
-    if (texts->doubts > 0)
+    c->goal = SETTLE_DOUBTS;
+    if (has_doubts(c))
         KRC_TRY(read_logs(c, false, error));
-    return krc_condition_check_refuse(texts, error);
+    KRC_TRY(krc_condition_check_refuse(texts, error));
+    return check_kinds(c, error);
 }
 
 /* `doubted` has the record that has raised a consumer's doubt.  It is NULL for an output. */

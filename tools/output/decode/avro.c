@@ -255,6 +255,19 @@ static void decode_fields(struct krc_decoding *d, const struct krc_avro_member *
     KRC_VISIT(d, END_RECORD);
 }
 
+/* Tells the visitor which decimal the record stands for.  Not inline, to keep the recursion small. */
+__attribute__((noinline)) static void
+decode_decimal_record(struct krc_decoding *d, const struct krc_avro_type *type, int depth)
+{
+    struct krc_decoding ahead = *d;
+    int64_t scale = krc_decoding_take_varlong(&ahead);
+    const struct krc_value meaning = {KRC_VALUE_DECIMAL, (int32_t)scale,
+                                      .bytes = take_bytes(&ahead)};
+    if (krc_decoding_ok(&ahead) && meaning.bytes.len > 0 && !is_too_long(meaning.bytes, scale))
+        d->visitor->hints.meaning = &meaning;
+    decode_fields(d, type->members, type->count, depth);
+}
+
 static void decode_named_branch(struct krc_decoding *d, const struct krc_avro_member *branch,
                                 int depth)
 {
@@ -306,6 +319,8 @@ void krc_decode_avro(struct krc_decoding *d, const struct krc_avro_type *type, i
         decode_variable_decimal(d);
     else if (kind == KRC_AVRO_ARRAY || kind == KRC_AVRO_MAP)
         decode_blocks(d, type, depth);
+    else if (type->means_decimal && d->visitor->reads_hints)
+        decode_decimal_record(d, type, depth);
     else if (kind == KRC_AVRO_RECORD)
         decode_fields(d, type->members, type->count, depth);
     else

@@ -289,6 +289,11 @@ __attribute__((noinline)) static int set_unit(const struct scope *s, const struc
     if (type->kind == KRC_AVRO_STRING && (name != NULL || type->logical == KRC_AVRO_UUID))
         type->string_kind =
             type->logical == KRC_AVRO_UUID ? KRC_STRING_UUID : krc_connect_string_kind(name);
+    if (type->kind == KRC_AVRO_RECORD && type->logical == KRC_AVRO_PLAIN) {
+        decimal = *type;
+        set_connect_type(node, &decimal);
+        type->means_decimal = decimal.logical == KRC_AVRO_VARIABLE_DECIMAL;
+    }
     if (name == NULL || type->logical != KRC_AVRO_PLAIN)
         return KRC_OK;
     if (type->kind == KRC_AVRO_INT || type->kind == KRC_AVRO_LONG)

@@ -64,6 +64,7 @@ struct krc_avro_type {
     struct krc_type_alias *aliases;
     const char *unit; /* as in struct krc_type */
     bool is_of_connect;
+    bool means_decimal; /* it is Debezium's record of a scale and a value, but stays a record */
     enum krc_string_kind string_kind;
 };
 
