@@ -245,6 +245,17 @@ def test_texts_without_a_schema(tmp_path):
     assert b"another kind" in krc("read", "-qd", logs, "--where=value.n>9").stderr
 
 
+def test_a_pattern_keeps_quotes_that_do_not_enclose_it(tmp_path):
+    logs = write_log(tmp_path, [Record(b'{"op":"%s"}' % op) for op in (b"d", b"delete")])
+    selects(logs, {'value~"op":"d"': [0], r'value~"\"d\""': [0], 'value.op~"^de"': [1]})
+
+
+def test_a_blank_after_a_comparison(tmp_path):
+    logs = write_log(tmp_path, [Record(b'{"a":" 5"}')])
+    assert "no blanks" in refusal("read", "-qd", logs, "--where=value.a> 10")
+    selects(logs, {'value.a>" 10"': [0], "value.a= 5": [0]})
+
+
 def test_the_match_limit_is_an_error(tmp_path):
     logs = write_log(tmp_path, [Record(b'{"a":["%sb"]}' % (b"a" * 60))])
     for path in "value.a[0]", "value.a[]":
@@ -265,6 +276,22 @@ def test_typed_fields_of_avro(topic):
     topic.write([*map(write, rows)])
     texts = (f"id={rows[1]['id'].upper()}", "state=1", "price=1", "day=2023-11-15", "day=19676")
     selects(topic.logs, {f"value.{text}": [1] for text in texts}, *topic.decode)
+
+
+def test_a_string_of_a_schema_is_not_compared_with_a_number(topic):
+    write = topic.avro(record("R", price="string"))
+    topic.write([write({"price": price}) for price in ("9.50", "100.00")])
+    assert "quotes" in refusal("read", "-qd", topic.logs, *topic.decode, "--where=value.price>50")
+    selects(topic.logs, {'value.price>"50"': [0], "value.price=9.50": [0]}, *topic.decode)
+
+
+def test_durations_of_protobuf(topic):
+    write = topic.protobuf(
+        'import "google/protobuf/duration.proto"; message M { google.protobuf.Duration d = 1; }'
+    )
+    topic.write([write(field(1, field(1, s) + field(2, 5 * 10**8))) for s in (9, 100)])
+    cases = {"value.d>10s": [1], "value.d<10": [0], "value.d=9.5s": [0], "value.d=9.500s": [0]}
+    selects(topic.logs, cases, *topic.decode)
 
 
 def test_the_defaults_of_proto2(tmp_path):

@@ -322,7 +322,8 @@ def test_a_decimal_of_variable_scale_in_avro(topic):
     serialize = topic.avro(record("R", kg=["null", number]))
     parts = [(1, b"\5"), (1, b"\x0f"), (0, b"\x0a"), (0, b"")]
     logs = topic.write([serialize({"kg": {"scale": s, "value": v}}) for s, v in parts]).logs
-    for condition, wanted in ("=1.50", [1]), (">1", [1, 2]), ("!=10", [0, 1, 3]), (".scale=1", [0, 1]):
+    cases = {"=1.50": [1], ">1": [1, 2], "!=10": [0, 1, 3], ".scale=1": [0, 1]}
+    for condition, wanted in cases.items():
         assert offsets(logs, *topic.decode, f"--where=value.kg{condition}") == wanted
     cells = table(logs, "value.kg", *topic.decode)[1:]
     assert cells == [["0.5"], ["1.5"], ["10"], ['{"scale":0,"value":""}']]

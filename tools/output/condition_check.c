@@ -47,7 +47,10 @@ static const char *objection_to_string(const struct krc_type *type, const struct
     if (type->string_kind == KRC_STRING_TIME)
         return o->is_instant ? NULL : A_TIME;
     if (c->operator== KRC_IN_ORDER)
-        return NULL;
+        return o->is_number && !o->is_quoted && type->string_kind == KRC_STRING_PLAIN &&
+                       type->symbols.self == NULL
+                   ? "a string: put quotes around digits to compare them as text"
+                   : NULL;
     if (type->symbols.self != NULL)
         return is_among_symbols(type, o) ? NULL : "an enum: write one of";
     return type->string_kind != KRC_STRING_UUID || o->is_uuid ? NULL : A_UUID;
@@ -291,6 +294,12 @@ int krc_check_condition_wording(const struct krc_conditions *conditions,
                 "invalid --where for \"%.200s\": write no blanks around the operator, or "
                 "else the name as [\"NAME \"]",
                 path->text);
+        if (c->operator== KRC_IN_ORDER && !c->operand.is_quoted &&
+            c->operand.text.len> 0 && * c->operand.text.data == ' ')
+            return krc_fail(error, KRC_E_INVALID,
+                            "invalid --where \"%.200s\": write no blanks around the operator, or "
+                            "else the text in quotes",
+                            c->text);
     }
     return KRC_OK;
 }

@@ -72,6 +72,16 @@ static int accepts_item(const void *group, const struct krc_field_value *item,
 
 /* ---- Parsing --------------------------------------------------------------------------------- */
 
+/* The first and the last quote of "op":"d" are not a pair, so they belong to the pattern. */
+static struct krc_bytes pattern_of(const struct krc_operand *o)
+{
+    const struct krc_bytes typed = o->spellings[0];
+    for (size_t i = 0; o->is_quoted && i < o->text.len; i += 1 + (o->text.data[i] == '\\'))
+        if (o->text.data[i] == *typed.data)
+            return typed;
+    return o->text;
+}
+
 /* Returns false if the text does not begin with an operator. */
 static bool take_operator(struct krc_condition *c, const char **text)
 {
@@ -115,8 +125,9 @@ int krc_conditions_add(struct krc_conditions *all, struct krc_bytes text, struct
     KRC_TRY(krc_operand_read(&c->operand,
                              (struct krc_bytes){(const uint8_t *)rest, (size_t)(end - rest)},
                              &all->arena, error));
-    int rc = c->operator== KRC_MATCHING ? krc_text_pattern_new(&c->pattern, c->operand.text, error)
-                                        : KRC_OK;
+    int rc = c->operator== KRC_MATCHING
+                 ? krc_text_pattern_new(&c->pattern, pattern_of(&c->operand), error)
+                 : KRC_OK;
     if (rc == KRC_E_INVALID)
         krc_error_in(error, "invalid pattern in --where for %.200s", paths->list[c->path].text);
     return rc;

@@ -153,8 +153,22 @@ static enum krc_order order_of_uuid(struct krc_bytes uuid, const struct krc_oper
     return order_of_sign((uuid.len > o->text.len) - (uuid.len < o->text.len));
 }
 
-/* Whether a number in the operand is meant as a text depends on what is known about the string: a
- * schema says that the field is one, JSON only that this value is, and plain bytes say nothing. */
+static bool read_seconds(struct krc_bytes text, struct krc_json_number *seconds)
+{
+    text.len -= text.len > 0 && text.data[text.len - 1] == 's';
+    return krc_json_read_number(text, seconds);
+}
+
+static enum krc_order order_of_seconds(struct krc_bytes duration, const struct krc_operand *o)
+{
+    struct krc_json_number seconds, wanted;
+    return read_seconds(duration, &seconds) && read_seconds(o->text, &wanted)
+               ? order_of_sign(krc_json_compare_numbers(&seconds, &wanted))
+               : KRC_UNORDERED;
+}
+
+/* A number without quotes is never compared by its bytes, which would put 9 above 10.  Only bytes that
+ * have no type may be a number. */
 static enum krc_order order_of_string(const struct krc_field_value *field,
                                       const struct krc_operand *o)
 {
@@ -169,7 +183,9 @@ static enum krc_order order_of_string(const struct krc_field_value *field,
         return order_of_uuid(string, o);
     if (field->string_kind == KRC_STRING_SYMBOL && o->is_number)
         return order_of_integer(field->stored.integer, o);
-    if (o->is_number && !o->is_quoted && field->typing != KRC_TYPED_BY_SCHEMA)
+    if (field->string_kind == KRC_STRING_SECONDS)
+        return order_of_seconds(string, o);
+    if (o->is_number && !o->is_quoted)
         return field->typing == KRC_TYPED_BY_NOTHING ? order_of_numeral(string, o) : KRC_UNORDERED;
     return order_of_sign(krc_bytes_compare(string, o->text));
 }

@@ -74,7 +74,8 @@ enum krc_string_kind {
     KRC_STRING_PLAIN,
     KRC_STRING_SYMBOL, /* of an enum whose symbols have numbers */
     KRC_STRING_UUID,
-    KRC_STRING_TIME, /* in ISO 8601 */
+    KRC_STRING_TIME,    /* in ISO 8601 */
+    KRC_STRING_SECONDS, /* a duration, such as 1.5s */
 };
 
 /* What only the schema knows of the next value.  A visitor that reads the hints also clears them. */

@@ -410,8 +410,11 @@ void Walk::canonical(const Node &n)
     switch (n.type.form) {
     case Form::TIMESTAMP:
         return n.require(timestamp_text(n.seconds(), n.int32(1)));
-    case Form::DURATION:
-        return visit(value_of(KRC_VALUE_STRING, duration_text(n)));
+    case Form::DURATION: {
+        const std::string text = duration_text(n);
+        visitor->hints.string_kind = KRC_STRING_SECONDS;
+        return visit(value_of(KRC_VALUE_STRING, text));
+    }
     case Form::MASK:
         return visit(value_of(KRC_VALUE_STRING, mask_text(n)));
     case Form::ANY:
