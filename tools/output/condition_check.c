@@ -46,7 +46,7 @@ static const char *objection_to_string(const struct krc_type *type, const struct
     const struct krc_operand *o = &c->operand;
     if (type->string_kind == KRC_STRING_TIME)
         return o->is_instant ? NULL : A_TIME;
-    if (c->operator== KRC_IN_ORDER)
+    if (c->op == KRC_IN_ORDER)
         return o->is_number && !o->is_quoted && type->string_kind == KRC_STRING_PLAIN &&
                        type->symbols.self == NULL
                    ? "a string: put quotes around digits to compare them as text"
@@ -61,7 +61,7 @@ static const char *objection_to_string(const struct krc_type *type, const struct
 static const char *objection_of(const struct krc_type *type, const struct krc_condition *c)
 {
     const struct krc_operand *o = &c->operand;
-    bool is_equality = c->operator!= KRC_IN_ORDER;
+    bool is_equality = c->op != KRC_IN_ORDER;
     switch (kind_with_unit(type)) {
     case KRC_TYPE_BOOLEAN:
         return is_equality && o->is_boolean ? NULL : "a boolean: write =true or =false";
@@ -197,7 +197,7 @@ static int judge_by_field(struct krc_condition_check *check, size_t index,
 {
     const struct krc_condition *c = &check->conditions->list[index];
     const struct krc_field_value *field = krc_finder_field(finder, c->path);
-    int suits = c->operator== KRC_IN_ORDER ? krc_field_order(field, &c->operand) != KRC_UNORDERED
+    int suits = c->op == KRC_IN_ORDER ? krc_field_order(field, &c->operand) != KRC_UNORDERED
                 : has_schema ? krc_field_equals(field, &c->operand, &finder->found.scratch, error)
                              : 1;
     if (suits == 1)
@@ -272,7 +272,7 @@ int krc_condition_check_versions(struct krc_condition_check *check,
 /* A null is always possible, and a pattern suits the text of any value. */
 static bool needs_judging(const struct krc_condition *c)
 {
-    return c->operator!= KRC_MATCHING && !c->operand.is_null;
+    return c->op != KRC_MATCHING && !c->operand.is_null;
 }
 
 int krc_check_condition_wording(const struct krc_conditions *conditions,
@@ -294,8 +294,8 @@ int krc_check_condition_wording(const struct krc_conditions *conditions,
                 "invalid --where for \"%.200s\": write no blanks around the operator, or "
                 "else the name as [\"NAME \"]",
                 path->text);
-        if (c->operator== KRC_IN_ORDER && !c->operand.is_quoted &&
-            c->operand.text.len> 0 && * c->operand.text.data == ' ')
+        if (c->op == KRC_IN_ORDER && !c->operand.is_quoted && c->operand.text.len > 0 &&
+            *c->operand.text.data == ' ')
             return krc_fail(error, KRC_E_INVALID,
                             "invalid --where \"%.200s\": write no blanks around the operator, or "
                             "else the text in quotes",

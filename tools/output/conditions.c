@@ -23,9 +23,9 @@ static inline int group_accepts(const void *group, const struct krc_field_value 
                                 struct krc_buffer *scratch, krc_error *error)
 {
     const struct krc_condition *c = group;
-    if (c->operator== KRC_IN_ORDER)
+    if (c->op == KRC_IN_ORDER)
         return (krc_field_order(field, &c->operand) & c->orders) != 0;
-    if (c->operator== KRC_MATCHING)
+    if (c->op == KRC_MATCHING)
         return matches_pattern(c, field, scratch, error);
     int equals = 0;
     for (const struct krc_condition *end = c + c->group_size; equals == 0 && c < end; c++)
@@ -56,7 +56,7 @@ int krc_conditions_hold(const struct krc_conditions *all, struct krc_field_finde
                                     &finder->found.scratch, error);
         if (accepts < 0)
             return accepts == KRC_E_TOO_LARGE ? explain_match_limit(finder, error) : accepts;
-        if (accepts == (group->operator== KRC_NOT_EQUAL))
+        if (accepts == (group->op == KRC_NOT_EQUAL))
             return 0;
     }
     return 1;
@@ -87,22 +87,23 @@ static bool take_operator(struct krc_condition *c, const char **text)
 {
     static const struct {
         const char *sign;
-        enum krc_operator operator;
+        enum krc_operator op;
         unsigned orders;
-    } operators[] = {{"=", .operator= KRC_EQUAL },
-                      {"!=", .operator= KRC_NOT_EQUAL }, {"<=", KRC_IN_ORDER, KRC_BELOW | KRC_SAME},
-                       {"<", KRC_IN_ORDER, KRC_BELOW}, {">=", KRC_IN_ORDER, KRC_ABOVE | KRC_SAME},
-                       {">", KRC_IN_ORDER, KRC_ABOVE},
-                       {
-                           "~",
-                           .operator= KRC_MATCHING },
-                      };
+    } operators[] = {
+        {"=", .op = KRC_EQUAL},
+        {"!=", .op = KRC_NOT_EQUAL},
+        {"<=", KRC_IN_ORDER, KRC_BELOW | KRC_SAME},
+        {"<", KRC_IN_ORDER, KRC_BELOW},
+        {">=", KRC_IN_ORDER, KRC_ABOVE | KRC_SAME},
+        {">", KRC_IN_ORDER, KRC_ABOVE},
+        {"~", .op = KRC_MATCHING},
+    };
     if (krc_has_prefix(*text, "==") || krc_has_prefix(*text, "!==") || krc_has_prefix(*text, "<>"))
         return false;
     for (size_t i = 0; i < sizeof operators / sizeof *operators; i++)
         if (krc_has_prefix(*text, operators[i].sign)) {
             *text += strlen(operators[i].sign);
-            c->operator= operators[i].operator;
+            c->op = operators[i].op;
             c->orders = operators[i].orders;
             return true;
         }
@@ -125,7 +126,7 @@ int krc_conditions_add(struct krc_conditions *all, struct krc_bytes text, struct
     KRC_TRY(krc_operand_read(&c->operand,
                              (struct krc_bytes){(const uint8_t *)rest, (size_t)(end - rest)},
                              &all->arena, error));
-    int rc = c->operator== KRC_MATCHING
+    int rc = c->op == KRC_MATCHING
                  ? krc_text_pattern_new(&c->pattern, pattern_of(&c->operand), error)
                  : KRC_OK;
     if (rc == KRC_E_INVALID)
@@ -136,7 +137,7 @@ int krc_conditions_add(struct krc_conditions *all, struct krc_bytes text, struct
 static int compare_conditions(const void *left, const void *right)
 {
     const struct krc_condition *a = left, *b = right;
-    int order = a->path != b->path ? a->path - b->path : (int)a->operator-(int) b->operator;
+    int order = a->path != b->path ? a->path - b->path : (int)a->op - (int)b->op;
     return order != 0 ? order : strcmp(a->text, b->text);
 }
 
@@ -146,9 +147,8 @@ int krc_conditions_finish(struct krc_conditions *all, struct krc_paths *paths, k
         qsort(all->list, all->count, sizeof *all->list, compare_conditions);
     for (size_t first = 0, end; first < all->count; first = end) {
         struct krc_condition *group = &all->list[first];
-        for (end = first + 1; end < all->count && group->operator<= KRC_NOT_EQUAL && all->list[end]
-                                                      .path == group->path && all->list[end]
-                                                      .operator== group->operator;)
+        for (end = first + 1; end < all->count && group->op <= KRC_NOT_EQUAL &&
+                              all->list[end].path == group->path && all->list[end].op == group->op;)
             end++;
         group->group_size = end - first;
         if (paths->list[group->path].item_depth == 0)
@@ -174,7 +174,7 @@ uint64_t krc_conditions_expected_paths(const struct krc_conditions *all)
 {
     uint64_t paths = 0;
     for (size_t i = 0; i < all->count; i++)
-        if (all->list[i].operator!= KRC_EQUAL || !all->list[i].operand.is_null)
+        if (all->list[i].op != KRC_EQUAL || !all->list[i].operand.is_null)
             paths |= KRC_PATH_BIT(all->list[i].path);
     return paths;
 }

@@ -14,7 +14,7 @@ enum krc_operator { KRC_EQUAL, KRC_NOT_EQUAL, KRC_IN_ORDER, KRC_MATCHING };
 struct krc_condition {
     const char *text; /* as it was typed */
     int path;
-    enum krc_operator operator;
+    enum krc_operator op;
     unsigned orders; /* for KRC_IN_ORDER, the values of enum krc_order that hold */
     struct krc_operand operand;
     struct krc_text_pattern *pattern; /* for KRC_MATCHING */
