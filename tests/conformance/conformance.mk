@@ -30,7 +30,7 @@ $(CONFORMANCE_LINKED)/%-single: tests/conformance/%.c $(CONFORMANCE_LINKED)/krc.
 $(BUILD)/tests/conformance/krc.c: packaging/amalgamate $(BUILD)/libkrc.a
 	@mkdir -p $(@D) && $< $@ $(BUILD) $(LIB_SRC)
 $(CONFORMANCE_LINKED)/krc.o: $(CONFORMANCE_SINGLE) $(if $(AGAINST),FORCE)
-	$(Q)mkdir -p $(@D) && $(CC) -std=c11 -O0 -DNDEBUG -I$(<D) -pthread -c $< -o $@
+	$(Q)mkdir -p $(@D) && $(CC) -std=c23 -O0 -DNDEBUG -I$(<D) -pthread -c $< -o $@
 
 CONFORMANCE_NEEDS := $(CONFORMANCE_DRIVER) $(CONFORMANCE_PROGRAMS) $(MINIO) $(JUDGES)/installed-s3 $(ARCHIVE) \
                      $(if $(AGAINST),,$(BUILD)/krc $(BUILD)/$(SHARED) $(BUILD)/python/krc/_lists.abi3.so)
