@@ -52,7 +52,7 @@ $B/krc_reader-before: $B/krc_reader.o
 
 # Each target bench-NAME prints its results.  RESULTS.md has those of the jobs that users compare, which
 # are listed here; such a target appends its sections to BENCH_APPEND.  The manual cites the others.
-BENCH_PARTS := headlines programs workers size sql bad-records decoding calls habits latency distance tiered connect archives files restore backup
+BENCH_PARTS := headlines programs workers size sql bad-records decoding calls habits latency distance tiered connect archives files fields restore backup
 BENCH_OUT = $(if $(BENCH_APPEND),>>$(BENCH_APPEND))
 BENCH_PYTHON = BUILD=$(BUILD) BROKERS=$(BROKERS) PYTHONPATH=$(BUILD)/python:$(PEERS)/wheel:tests/kafka \
                PYTHONPYCACHEPREFIX=$(abspath $B)/pycache python3 -B
@@ -154,7 +154,7 @@ bench-compacted: $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes judges ## 
 	@BUILD=$(BUILD) BROKERS=$(BROKERS) $(JUDGES)/bin/python -B bench/compacted.py $(BENCH_OUT)
 
 .PHONY: bench-fields
-bench-fields: $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes judges ## --where and --columns, beside kcat and jq
+bench-fields: $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes judges ## --where and --columns, beside kcat, jq and DuckDB
 	@BUILD=$(BUILD) BROKERS=$(BROKERS) $(JUDGES)/bin/python -B bench/fields.py $(BENCH_OUT)
 
 .PHONY: bench-unread
