@@ -7,7 +7,8 @@
 
 /*
  * Each letter is a fact about the program: automatic commits, commit.Manual, krc.confluent's store,
- * latest, an attached database, a tool, krc_read, a producer, Staging, a store, and a joined group.
+ * latest, an attached database, a tool, krc_read, a producer, Staging, a store, a joined group,
+ * and automatic commits that are only the default, and so yield to a producer.
  */
 static enum krc_commit_mode mode_of(const char *facts)
 {
@@ -21,6 +22,7 @@ static enum krc_commit_mode mode_of(const char *facts)
     handle.is_attached = strchr(facts, 'd') != NULL;
     handle.is_of_tool = strchr(facts, 't') != NULL;
     handle.reader.hooks = strchr(facts, 'r') ? &hooks : NULL;
+    handle.reader.yields_to_producer = strchr(facts, 'y') != NULL;
     handle.member_id = strchr(facts, 'p') ? member_id : NULL;
     handle.commits.staging = strchr(facts, 'S') ? (void *)&handle : NULL;
     if (strchr(facts, 's'))
@@ -42,7 +44,7 @@ static const struct {
     {"Mg", KRC_MODE_MANUAL},    {"Ma", KRC_MODE_TIMED},         {"Mar", KRC_MODE_MANUAL},
     {"ts", KRC_MODE_MANUAL},    {"dsar", KRC_MODE_MANUAL},      {"dscl", KRC_MODE_MANUAL},
     {"Sg", KRC_MODE_MANUAL},    {"MSgl", KRC_MODE_CONFLUENT},   {"Mscl", KRC_MODE_CONFLUENT},
-    {"MSglp", KRC_MODE_MANUAL}, {"sc", KRC_MODE_MANUAL},
+    {"MSglp", KRC_MODE_MANUAL}, {"sc", KRC_MODE_MANUAL},        {"argpy", KRC_MODE_TRANSACTIONAL},
 };
 
 START_TEST(the_mode_follows_from_properties_and_calls)
