@@ -660,6 +660,15 @@ START_TEST(a_cluster_is_judged_when_that_is_due)
 }
 END_TEST
 
+START_TEST(the_client_stays_in_its_cluster_only_while_it_catches_up)
+{
+    ck_assert_int_eq(krc_begin_catching_up(&handle, &error), KRC_OK);
+    ck_assert(client.cluster.metadata.ids.is_catching_up);
+    krc_end_catching_up(&handle);
+    ck_assert(!client.cluster.metadata.ids.is_catching_up);
+}
+END_TEST
+
 START_TEST(the_judge_says_when_it_gives_up)
 {
     handle.reader.catching_up.has_succeeded = _i > 0;
@@ -721,6 +730,7 @@ int main(void)
     tcase_add_test(tc, a_failed_query_may_leave_records_out);
     tcase_add_loop_test(tc, only_the_wait_for_a_newer_end_is_impatient, 0, 5);
     tcase_add_test(tc, a_cluster_is_judged_when_that_is_due);
+    tcase_add_test(tc, the_client_stays_in_its_cluster_only_while_it_catches_up);
     tcase_add_loop_test(tc, the_judge_says_when_it_gives_up, 0, 3);
     tcase_add_loop_test(tc, a_position_that_is_being_checked_has_not_caught_up, 0, 3);
     tcase_add_test(tc, the_end_of_a_directory_is_not_doubted);
