@@ -14,7 +14,6 @@
 #include "store_tables/rename_group.h"
 #include "store_tables/sinks.h"
 #include "util/cleanup.h"
-#include "util/cleanup.h"
 
 /* ---- Options --------------------------------------------------------------------------------- */
 
