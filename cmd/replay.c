@@ -159,7 +159,7 @@ static int check_end(const struct arguments *arguments, krc_error *error)
 static bool may_have_backlog(const struct arguments *arguments)
 {
     return arguments->options.follow || arguments->options.format == KRC_REPLAY_PARQUET ||
-           arguments->source.config->partition_by != 0;
+           krc_config_given(arguments->source.config, "partition.by") != NULL;
 }
 
 static int replay_all(void *arg)
@@ -304,7 +304,9 @@ static const struct cmd_flag target_flags[] = {
 static const struct cmd_flag run_flags[] = {
     {0, "rotate", "1GiB|1h",
      "begin a new file when one has N bytes (also KiB, MiB, GiB, TiB, KB, MB, GB, TB), or when "
-     "a batch's time enters a later period of this length, such as 15min, 1h or 1d (UTC)",
+     "a batch's time enters a later period of this length, such as 15min, 1h or 1d (UTC). "
+     "With --follow, Parquet, --partition-by and buckets then commit once in a period, and at "
+     "least hourly",
      .set = set_rotation},
     {0, "jobs", "N",
      "use N threads (default 1); if there are more threads than partitions, the extra threads help "
@@ -313,7 +315,7 @@ static const struct cmd_flag run_flags[] = {
     {0, "follow", NULL,
      "keep waiting for new records from a cluster, until Ctrl-C or --until @TIME; commit each "
      "record within 5 s, or within 10 minutes for Parquet, --partition-by and buckets "
-     "(commit.max.delay.ms)",
+     "(commit.max.delay.ms, --rotate)",
      .set = cmd_set_true, AT(options.follow), .brief = "keep waiting for new records"},
     {0, "new-history", NULL,
      "continue in new files (TOPIC-PARTITION.h2...) if the topic was recreated, or the log was "

@@ -47,6 +47,8 @@ enum krc_stat_kind { KRC_KIND_COUNTER, KRC_KIND_SUM, KRC_KIND_GAUGE, KRC_KIND_AG
       "The part of the output of replays that was committed.")                                     \
     X(SINK_FLUSH, COUNTER, "krc_sink_commit_seconds_total", "seconds",                             \
       "Time that replays waited for the disk to commit.")                                          \
+    X(SINK_DELAY, GAUGE, "krc_sink_commit_delay_seconds", "seconds",                               \
+      "Of a following replay: the commit.max.delay.ms that is in effect.")                         \
     X(BUCKET_FAILURES, COUNTER, "krc_bucket_request_failures_total", "",                           \
       "Requests to a bucket that were denied, failed at the server, or got no response.")          \
     X(POINT_TIME, GAUGE, "krc_restore_point_timestamp_seconds", "seconds",                         \

@@ -96,8 +96,7 @@ struct krc_config {
     int64_t commit_interval_ms;
     int64_t commit_max_delay_ms;
     int64_t rotate_interval_ms, rotate_idle_ms; /* 0 disables the rotation */
-    int64_t partition_by;                       /* enum krc_partition_by */
-    int64_t spool_memory_bytes;
+    int64_t partition_values_max, spool_memory_bytes;
     int64_t s3_addressing, s3_connections, s3_missing_files;
 
     /* The properties for fetching. */

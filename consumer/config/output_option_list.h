@@ -22,13 +22,13 @@
 
 /* clang-format off */
 #define KRC_OUTPUT_OPTIONS(X) \
-    X(P_CHOICE(P_REPLAYS, "partition.by", "none, day, hour", "none", krc_value_choice, \
-          partition_by, "none day hour", \
-          "Makes a replay write each record into a directory for the day or hour of its " \
-          "timestamp (--partition-by)."), \
-      "partition-by", "day|hour", "replay", \
-      "write each record into DIR/TOPIC/dt=YYYY-MM-DD/hour=HH/ of its own timestamp (UTC)", \
-      true) \
+    X(P_KEPT(P_REPLAYS, "partition.by", "LEVEL,...", "none", \
+          "Makes a replay sort records into directories (--partition-by). A level is day, hour, " \
+          "year, month, or a field's [NAME=]PATH."), \
+      "partition-by", "LEVEL,...", "replay", \
+      "sort records into directories below DIR/TOPIC/: by their time in UTC, with day " \
+      "(dt=2027-01-09), hour or year,month,day[,hour]; and by [NAME=]PATH, as in value.tenant,day", \
+      true, .spell = spell_levels) \
     X(P_KEPT(P_REPLAYS, "partition.time.field", "PATH,...", "", \
           "With partition.by, the fields whose time chooses a record's directory, in place of " \
           "the record's timestamp (--time-field). The first one with a time decides."), \

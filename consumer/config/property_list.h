@@ -162,7 +162,10 @@ enum { KRC_PROPERTY_GROUPS(P_GROUP_CONSTANT) P_GROUP_COUNT };
     P_MS(P_REPLAYS, "commit.max.delay.ms", "5000", commit_max_delay_ms, 0, INT32_MAX, \
         "A replay with --follow or --join commits each record within this time of its arrival. " \
         "The commit starts after four fifths of the time. In formats where each commit " \
-        "finishes a file, the default is 10 minutes."), \
+        "finishes a file, the default is 10 minutes, or follows --rotate TIME."), \
+    P_NUMBER(P_REPLAYS, "partition.values.max", "values", "1000", krc_value_number, \
+        partition_values_max, 1, INT32_MAX, \
+        "How many values the fields of partition.by may have in a new output's first commit."), \
     P_FLAG(P_COMMITS, "commit.manual", "false", commits_manually, \
         "Turns off the commits that krc makes during a rebalance and when it leaves the group. " \
         "A member may then also pass partitions that it does not own to krc_commit_exactly."), \

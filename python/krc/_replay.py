@@ -24,7 +24,7 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
            start: int | datetime | None = None, until: int | datetime = NO_END,
            format: Literal["jsonl", "raw", "segment", "parquet"] = "jsonl",
            compression: Literal["gzip", "zstd", "lz4", "none"] | None = None,
-           compression_level: int = 0, partition_by: Literal["day", "hour"] | None = None,
+           compression_level: int = 0, partition_by: str | None = None,
            time_field: str | None = None, portable: bool = False,
            base64: bool = False, delimiter: bytes | None = None, rotate_bytes: int = 0,
            rotate_hours: int = 0, jobs: int = 1, max_records: int = 0, new_history: bool = False,
@@ -51,9 +51,10 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
     the beginning.  MismatchError: the range contradicts the output.  A file's "isolation.level" and
     "auto.offset.reset" do not apply, and its "group.id" only names the output's offsets.
 
-    With `new_schema`, it continues although a schema file has changed.  `time_field`, such as
-    "value.at,value.sent_at", chooses the directory of `partition_by` in place of the record's
-    timestamp.  krc_replay_options in krc.h has the rest.
+    With `new_schema`, it continues although a schema file has changed.  `partition_by` names the
+    levels of directories, such as "hour", "year,month,day" or "value.tenant,day".  `time_field`, such
+    as "value.at,value.sent_at", gives them their time in place of the record's timestamp.
+    krc_replay_options in krc.h has the rest.
     """
     if start is None:
         start = STORED if join else default_start(properties)

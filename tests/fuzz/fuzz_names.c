@@ -33,7 +33,7 @@ static bool stays_inside(const char *name)
 static void check_topic(const struct krc_naming *naming, const char *topic, int32_t number)
 {
     char stem[KRC_FILE_NAME_MAX], file[KRC_FILE_NAME_MAX];
-    struct krc_file_id id = {"", number, number, 0, KRC_NO_PERIOD}, parsed;
+    struct krc_file_id id = {"", number, number, 0, NULL}, parsed;
     snprintf(id.topic, sizeof id.topic, "%s", topic);
     krc_format_file_name(&stem_only, &id, stem);
     krc_format_file_name(naming, &id, file);

@@ -98,7 +98,7 @@ static int may_be_archive(const char *directory, krc_error *error)
 /* A krc.db that is no store, or another replay's, may lie above any directory. */
 static int add_enclosing(struct krc_archives *a, const char *path, krc_error *error)
 {
-    enum { LEVELS_MAX = 4 }; /* TOPIC/dt=.../hour=.../FILE */
+    enum { LEVELS_MAX = 4 }; /* without the directories NAME=VALUE of a replay */
     char whole[PATH_MAX];
     int rc = 0, levels = 0;
     if (realpath(path, whole) == NULL)
@@ -113,7 +113,7 @@ static int add_enclosing(struct krc_archives *a, const char *path, krc_error *er
             krc_has_file(whole, "_krc", NULL) == 0)
             rc = 0;
         *at = '/';
-        levels++;
+        levels += at[1 + strcspn(at + 1, "=/")] != '=';
     }
     return rc;
 }

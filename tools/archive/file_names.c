@@ -5,6 +5,7 @@
  */
 #include "archive/file_names.h"
 
+#include "base/bytes.h"
 #include "store_tables/sinks.h"
 
 #include <ctype.h>
@@ -13,22 +14,24 @@
 
 int krc_load_naming(struct krc_store *store, struct krc_naming *naming, krc_error *error)
 {
-    enum { SEGMENT, RAW, PARQUET, GZIP, ZSTD, UNROTATED, MEMBER, DAILY, HOURLY, FACTS };
-    static const char *const facts[FACTS][2] = {
-        {"format", "segment"},   {"format", "raw"},       {"format", "parquet"},
-        {"compression", "gzip"}, {"compression", "zstd"}, {"rotation", "none"},
-        {"join", "yes"},         {"partition.by", "day"}, {"partition.by", "hour"}};
+    enum { SEGMENT, RAW, PARQUET, GZIP, ZSTD, UNROTATED, MEMBER, FACTS };
+    static const char *const facts[FACTS][2] = {{"format", "segment"},   {"format", "raw"},
+                                                {"format", "parquet"},   {"compression", "gzip"},
+                                                {"compression", "zstd"}, {"rotation", "none"},
+                                                {"join", "yes"}};
     bool is[FACTS];
     for (int i = 0; i < FACTS; i++) {
         const char *value = "";
         KRC_TRY(krc_store_get_setting(store, facts[i][0], &value, error));
         is[i] = strcmp(value, facts[i][1]) == 0;
     }
-    naming->by = is[HOURLY] ? KRC_BY_HOUR : is[DAILY] ? KRC_BY_DAY : KRC_BY_NOTHING;
+    const char *levels = "none";
+    KRC_TRY(krc_store_get_setting(store, "partition.by", &levels, error));
+    *naming = (struct krc_naming){.has_levels = strcmp(levels, "none") != 0};
     naming->pattern = is[UNROTATED] && !is[MEMBER] ? KRC_STEM : KRC_STEM_OFFSET;
     snprintf(naming->extension, sizeof naming->extension, "%s%s%s", is[RAW] ? ".raw" : ".jsonl",
              is[GZIP] ? ".gz" : "", is[ZSTD] ? ".zst" : "");
-    if (is[PARQUET] || naming->by != KRC_BY_NOTHING)
+    if (is[PARQUET] || naming->has_levels)
         naming->pattern = KRC_TOPIC_DIRECTORY;
     if (is[PARQUET])
         stpcpy(naming->extension, ".parquet");
@@ -49,30 +52,16 @@ static void format_stem(const struct krc_file_id *id, char *text)
 struct krc_file_id krc_file_id_of(const char *topic, int32_t partition, int32_t history,
                                   int64_t first_offset)
 {
-    struct krc_file_id id = {"", partition, history, first_offset, KRC_NO_PERIOD};
+    struct krc_file_id id = {"", partition, history, .first_offset = first_offset};
     snprintf(id.topic, sizeof id.topic, "%s", topic);
     return id;
-}
-
-/* Engines expect all files at the same depth, and read Hive's default as null. */
-static char *put_period(char *text, enum krc_partition_by by, int32_t period)
-{
-    if (period == KRC_NO_PERIOD) {
-        text = stpcpy(text, "dt=__HIVE_DEFAULT_PARTITION__/");
-        return by == KRC_BY_HOUR ? stpcpy(text, "hour=__HIVE_DEFAULT_PARTITION__/") : text;
-    }
-    struct krc_date date = krc_date_of(by == KRC_BY_HOUR ? period / 24 : period);
-    text += sprintf(text, "dt=%04d-%02d-%02d/", date.year, date.month, date.day);
-    return by == KRC_BY_HOUR ? text + sprintf(text, "hour=%02d/", (int)period % 24) : text;
 }
 
 void krc_format_file_name(const struct krc_naming *naming, const struct krc_file_id *id,
                           char text[KRC_FILE_NAME_MAX])
 {
     if (naming->pattern == KRC_TOPIC_DIRECTORY)
-        text += sprintf(text, "%s/", id->topic);
-    if (naming->by != KRC_BY_NOTHING)
-        text = put_period(text, naming->by, id->period);
+        text += sprintf(text, "%s/%s", id->topic, id->levels != NULL ? id->levels : "");
     format_stem(id, text);
     char *end = text + strlen(text);
     if (naming->pattern != KRC_STEM)
@@ -94,7 +83,7 @@ bool krc_parse_stem(const char *text, size_t len, struct krc_file_id *id)
     id->history =
         strncmp(end, ".h", 2) == 0 && end < text + len ? (int32_t)strtol(end + 2, NULL, 10) : 1;
     id->first_offset = -1;
-    id->period = KRC_NO_PERIOD;
+    id->levels = NULL;
     format_stem(id, again);
     return strlen(again) == len && memcmp(again, text, len) == 0;
 }
@@ -128,21 +117,44 @@ int krc_parse_any_file_name(const char *text, struct krc_file_id *id)
     return -1;
 }
 
-static size_t depth_of(const char *name)
+bool krc_is_below_topic(const char *name, const char *topic)
 {
-    size_t depth = 0;
-    for (; *name != '\0'; name++)
-        depth += *name == '/';
-    return depth;
+    const char *last = krc_last_part(name);
+    if (!krc_has_prefix(name, topic) || name[strlen(topic)] != '/')
+        return false;
+    for (name += strlen(topic) + 1; name < last; name = strchr(name, '/') + 1)
+        if (name[strcspn(name, "=/")] != '=')
+            return false;
+    return true;
 }
 
 bool krc_is_own_name(const struct krc_naming *naming, const char *name, struct krc_file_id *id)
 {
-    char own[KRC_FILE_NAME_MAX];
     if (!krc_parse_file_name(naming, name, id))
         return false;
-    krc_format_file_name(naming, id, own);
-    return depth_of(own) == depth_of(name) && strncmp(own, name, strcspn(own, "=") + 1) == 0;
+    return naming->pattern != KRC_TOPIC_DIRECTORY ||
+           (krc_is_below_topic(name, id->topic) &&
+            naming->has_levels == (strchr(name, '=') != NULL));
+}
+
+bool krc_is_name_of_a_replay(const char *name)
+{
+    static const char *const parts[] = {"_krc", "krc.db", "krc.lock", KRC_SAVED_DIRECTORY};
+    const char *last = krc_last_part(name), *extension = strstr(last, ".jsonl");
+    struct krc_file_id id;
+    for (const char *part = name; part <= last; part += strcspn(part, "/") + 1)
+        for (size_t i = 0; i < sizeof parts / sizeof *parts; i++)
+            if (krc_bytes_are((struct krc_bytes){(const uint8_t *)part, strcspn(part, "/")},
+                              parts[i]))
+                return true;
+    if (krc_parse_any_file_name(last, &id) >= 0 ||
+        (strspn(last, "0123456789") == KRC_OFFSET_DIGITS &&
+         krc_has_prefix(last + KRC_OFFSET_DIGITS, ".log")))
+        return true;
+    /* Other programs write names such as part-0.jsonl into their directories. */
+    extension = extension != NULL ? extension : strstr(last, ".raw");
+    return last == name && extension != NULL &&
+           krc_parse_stem(name, (size_t)(extension - name), &id);
 }
 
 /* A topic's name may begin with a dot, too, but then a partition's number follows. */

@@ -6,12 +6,11 @@
 #ifndef KRC_ARCHIVE_FILE_NAMES_H
 #define KRC_ARCHIVE_FILE_NAMES_H
 
-#include "base/calendar.h"
 #include "archive/storage.h"
 #include "store/store.h"
 #include "store_tables/sinks.h"
 
-enum { KRC_OFFSET_DIGITS = 20 };
+enum { KRC_OFFSET_DIGITS = 20, KRC_DIRECTORY_LEVELS_MAX = 8 };
 
 /* The extension of a compressed segment, whose format archive/frames.h describes. */
 #define KRC_COMPRESSED_SEGMENT ".log.zst"
@@ -25,28 +24,11 @@ enum krc_name_pattern {
     KRC_STEM,            /* STEM.EXTENSION: a partition has one file */
     KRC_STEM_OFFSET,     /* STEM.OFFSET.EXTENSION */
     KRC_STEM_DIRECTORY,  /* STEM/OFFSET.EXTENSION */
-    KRC_TOPIC_DIRECTORY, /* TOPIC/[dt=YYYY-MM-DD/[hour=HH/]]STEM.OFFSET.EXTENSION */
+    KRC_TOPIC_DIRECTORY, /* TOPIC/[NAME=VALUE/...]STEM.OFFSET.EXTENSION */
 };
 
-/* The values of the property partition.by. */
-enum krc_partition_by { KRC_BY_NOTHING, KRC_BY_DAY, KRC_BY_HOUR };
-
 /*
- * A *period* is the number of a day or an hour since 1970.  A timestamp has no period if it is
- * missing or beyond the year 9999, as timestamps in microseconds are.
- */
-enum { KRC_NO_PERIOD = -1 };
-
-static inline int32_t krc_period_of(enum krc_partition_by by, int64_t timestamp_ms)
-{
-    if (by == KRC_BY_NOTHING || timestamp_ms < 0)
-        return KRC_NO_PERIOD;
-    int64_t hour = timestamp_ms / 3600000, day = hour / 24;
-    return day > KRC_LAST_DAY ? KRC_NO_PERIOD : (int32_t)(by == KRC_BY_DAY ? day : hour);
-}
-
-/*
- * The versions of the rules that sort records into periods.  A file that is written again must get the
+ * The versions of the rules that sort records into directories.  A file that is written again must get the
  * same records as before, so a journal's commit names the rules of each file.
  */
 enum krc_sorting {
@@ -59,7 +41,10 @@ enum krc_sorting {
 struct krc_naming {
     enum krc_name_pattern pattern;
     char extension[24]; /* ".jsonl.zst" */
-    enum krc_partition_by by;
+    /* There are directories NAME=VALUE (output/partitioning.h).  Only a writer knows the first NAME;
+     * otherwise it is NULL. */
+    bool has_levels;
+    const char *first_level;
 };
 
 /*
@@ -75,7 +60,8 @@ struct krc_file_id {
     int32_t partition, history;
     /* The file's first offset, or -1 if its name contains no offset. */
     int64_t first_offset;
-    int32_t period;
+    /* The directories below that of the topic, each with a slash after it; or NULL. */
+    const char *levels;
 };
 
 struct krc_file_id krc_file_id_of(const char *topic, int32_t partition, int32_t history,
@@ -95,7 +81,7 @@ void krc_format_file_name(const struct krc_naming *naming, const struct krc_file
 
 /* These functions parse a file name or its TOPIC-PARTITION part.  They return false unless the text
  * is exactly what krc would write.  With KRC_TOPIC_DIRECTORY, only the last part of the name is
- * read, so the id has no period. */
+ * read, so the id has no levels. */
 bool krc_parse_stem(const char *text, size_t len, struct krc_file_id *id);
 bool krc_parse_file_name(const struct krc_naming *naming, const char *text, struct krc_file_id *id);
 
@@ -110,6 +96,12 @@ int krc_parse_any_file_name(const char *text, struct krc_file_id *id);
  * subdirectory.
  */
 bool krc_is_own_name(const struct krc_naming *naming, const char *name, struct krc_file_id *id);
+
+/* Whether only directories NAME=VALUE, if any, are between the topic's directory and the file. */
+bool krc_is_below_topic(const char *name, const char *topic);
+
+/* Whether some replay, here or in a subdirectory, may have given a file or a directory this name. */
+bool krc_is_name_of_a_replay(const char *name);
 
 /* Whether the name is at or below an entry that file systems and file managers add to any directory. */
 bool krc_is_system_name(const char *name);

@@ -62,7 +62,7 @@ int krc_manifest_take_settings(struct krc_manifest *m, struct krc_store *store, 
                          &s->is_committed));
     KRC_TRY(take_setting(&t, "decode", "none", NULL, &s->is_decoded));
     KRC_TRY(take_setting(&t, "filter", "none", NULL, &s->is_filtered));
-    KRC_TRY(take_setting(&t, "partition.by", "none", NULL, &s->is_by_time));
+    KRC_TRY(take_setting(&t, "partition.by", "none", NULL, &s->has_levels));
     KRC_TRY(take_setting(&t, "join", "no", NULL, &s->is_shared));
     KRC_TRY(take_setting(&t, "compression", "none", NULL, &s->is_compressed));
     s->cluster_id = "";

@@ -95,6 +95,59 @@ static int list_runs(struct run_listing *r, krc_error *error)
     return krc_manifest_list_new_files(r->m, error);
 }
 
+/* Returns the first of the manifest's names that comes after `name`, or NULL. */
+static const char *next_listed_name(const struct krc_manifest *m, const char *name)
+{
+    const char *next = NULL;
+    for (const struct krc_manifest_file *f = m->files; f < m->files + m->file_count; f++)
+        if (is_to_list(f) && strcmp(f->row.name, name) > 0 &&
+            (next == NULL || strcmp(f->row.name, next) < 0))
+            next = f->row.name;
+    return next;
+}
+
+/* Sets `after` so that a listing goes on at the next listed file in the top directory of `last`, or else
+ * after that directory. */
+static void skip_foreign_names(const struct krc_manifest *m, const char *last,
+                               struct krc_strbuf *after)
+{
+    const char *next = next_listed_name(m, last);
+    size_t top = strcspn(last, "/");
+    bool is_inside = next != NULL && strncmp(next, last, top + 1) == 0;
+    if (last[top] == '\0' || (is_inside && strncmp(next, last, strlen(next) - 1) == 0))
+        krc_build(after, "%s", last);
+    else if (is_inside)
+        krc_build_bytes(after, next, strlen(next) - 1);
+    else
+        krc_build(after, "%.*s%c", (int)top, last, '/' + 1);
+}
+
+/* Another writer may have millions of objects beside the archive's.  A whole page of them is taken as a
+ * sign that no unlisted file of a replay follows. */
+static int list_among_others(struct krc_manifest *m, krc_error *error)
+{
+    KRC_AUTO(krc_strbuf_free) struct krc_strbuf after = {};
+    for (;;) {
+        KRC_AUTO(krc_listing_free)
+        struct krc_listing page = {KRC_LIST_FILES, "", (const char *)after.buffer.data,
+                                   .enough = ONE_PAGE};
+        bool has_own = false;
+        KRC_TRY(krc_storage_list(m->storage, &page, error));
+        for (size_t i = 0; i < page.count; i++) {
+            has_own = has_own || krc_is_name_of_a_replay(page.entries[i].name);
+            KRC_TRY(krc_listing_add(&m->listing, page.entries[i], error));
+        }
+        if (page.count < ONE_PAGE)
+            return KRC_OK;
+        krc_strbuf_free(&after);
+        if (has_own)
+            krc_build(&after, "%s", page.entries[page.count - 1].name);
+        else
+            skip_foreign_names(m, page.entries[page.count - 1].name, &after);
+        KRC_TRY(krc_strbuf_check(&after, error));
+    }
+}
+
 static bool has_unread_journal(const struct krc_manifest *m, const struct krc_file_id *id)
 {
     const struct krc_manifest_history *h =
@@ -122,9 +175,13 @@ int krc_manifest_list(struct krc_manifest *m, krc_error *error)
     bool has_skipped = m->scope.omits_topics;
     for (size_t i = 0; i < m->file_count; i++)
         has_skipped |= m->files[i].state == KRC_ARCHIVED_SKIPPED;
-    KRC_TRY(has_skipped && krc_storage_has(m->storage, KRC_HAS_SERVER)
-                ? list_runs(&r, error)
-                : krc_storage_list(m->storage, &m->listing, error));
+    bool has_server = krc_storage_has(m->storage, KRC_HAS_SERVER);
+    if (has_server && has_skipped)
+        KRC_TRY(list_runs(&r, error));
+    else if (has_server && (m->settings.has_levels || strcmp(m->settings.format, "parquet") == 0))
+        KRC_TRY(list_among_others(m, error));
+    else
+        KRC_TRY(krc_storage_list(m->storage, &m->listing, error));
     if (m->scope.omits_topics || m->scope.defers_damage)
         drop_unread_names(m);
     return KRC_OK;

@@ -65,19 +65,29 @@ int krc_proof_extend(struct krc_proof *p, struct krc_bytes bytes, krc_error *err
     return KRC_OK;
 }
 
-int krc_has_checksum(struct krc_storage *s, const char *name, int64_t bytes,
-                     struct krc_checksum checksum, krc_error *error)
+int krc_compute_checksum(struct krc_storage *s, const char *name, int64_t bytes, uint64_t *value,
+                         krc_error *error)
 {
     enum { PIECE_BYTES = 1 << 20 };
     struct krc_buffer piece = {0};
-    uint64_t value = 0;
     int rc = 1;
-    for (int64_t at = 0; checksum.is_known && rc == 1 && at < bytes; at += PIECE_BYTES) {
+    *value = 0;
+    for (int64_t at = 0; rc == 1 && at < bytes; at += PIECE_BYTES) {
         piece.len = 0;
         rc =
             s->ops->read_at(s, name, at, (size_t)krc_least(bytes - at, PIECE_BYTES), &piece, error);
-        value = piece.len > 0 ? krc_crc64(value, piece.data, piece.len) : value;
+        *value = piece.len > 0 ? krc_crc64(*value, piece.data, piece.len) : *value;
     }
     krc_buffer_free(&piece);
-    return rc != 1 ? rc : !checksum.is_known || value == checksum.value;
+    return rc;
+}
+
+int krc_has_checksum(struct krc_storage *s, const char *name, int64_t bytes,
+                     struct krc_checksum checksum, krc_error *error)
+{
+    uint64_t value;
+    if (!checksum.is_known)
+        return 1;
+    int rc = krc_compute_checksum(s, name, bytes, &value, error);
+    return rc != 1 ? rc : value == checksum.value;
 }

@@ -35,6 +35,10 @@ struct krc_proof {
 int krc_proof_extend(struct krc_proof *proof, struct krc_bytes bytes,
                      krc_error *error) KRC_MUST_USE;
 
+/* Computes the checksum of a file's first bytes.  Returns 1, or 0 if the file does not exist. */
+int krc_compute_checksum(struct krc_storage *storage, const char *name, int64_t bytes,
+                         uint64_t *value, krc_error *error) KRC_MUST_USE;
+
 /*
  * Whether a file's first bytes have this checksum: 1 or 0.  An unknown checksum matches any file.
  */

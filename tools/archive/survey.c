@@ -136,9 +136,7 @@ static bool is_replayed(const struct krc_listing *objects, const char *name, str
     if (krc_listing_find(objects, other) != NULL)
         return false;
     snprintf(other, sizeof other, "%s/" KRC_SETTINGS_OBJECT, id->topic);
-    size_t len = strlen(id->topic) + 1;
-    return strncmp(name, other, len) == 0 && krc_listing_find(objects, other) == NULL &&
-           (name + len == krc_last_part(name) || strncmp(name + len, "dt=", 3) == 0);
+    return krc_is_below_topic(name, id->topic) && krc_listing_find(objects, other) == NULL;
 }
 
 static int covers(struct krc_store *store, const struct krc_file_id *id, krc_error *error)

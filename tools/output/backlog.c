@@ -1,19 +1,19 @@
 /*
- * Holds the records that wait to be encoded, and sorts them by day or hour.
+ * Holds the records that wait to be encoded, and sorts them by their directories.
  *
  * A record in the spool is a struct head, its key, its value and its headers.  A backlog of several
- * periods is sorted by dealing it out to smaller ones, each for a range of periods: ten years of
- * hours take three rounds.
+ * directories is sorted by dealing it out to smaller ones, each for a range of their numbers: seven
+ * years of hours take two rounds.
  */
 #include "output/backlog.h"
 
-enum { WAYS = 64 };
+enum { WAYS = 256 }; /* each may hold a block of memory */
 
 struct head {
     int64_t offset, timestamp_ms;
     int32_t leader_epoch, header_count;
     int32_t lengths[3]; /* -1: null */
-    signed period : 30;
+    signed directory : 30;
     unsigned timestamp_type : 2;
 };
 
@@ -22,21 +22,21 @@ static int32_t length_of(struct krc_bytes bytes)
     return bytes.data != NULL ? (int32_t)bytes.len : -1;
 }
 
-int krc_backlog_add(struct krc_backlog *b, const struct krc_slice *slice, int32_t period,
+int krc_backlog_add(struct krc_backlog *b, const struct krc_slice *slice, int32_t directory,
                     krc_error *error)
 {
     bool is_first = krc_spool_length(&b->spool) == 0;
-    if (is_first || period < b->first_period)
-        b->first_period = period;
-    if (is_first || period > b->last_period)
-        b->last_period = period;
+    if (is_first || directory < b->first_directory)
+        b->first_directory = directory;
+    if (is_first || directory > b->last_directory)
+        b->last_directory = directory;
     for (const struct krc_record *r = slice->begin; r < slice->end; r++) {
         struct head head = {r->offset,
                             r->timestamp_ms,
                             r->leader_epoch,
                             r->header_count,
                             {length_of(r->key), length_of(r->value), length_of(r->headers)},
-                            period,
+                            directory,
                             slice->timestamp_type};
         KRC_TRY(krc_spool_append(&b->spool, &head, sizeof head, error));
         KRC_TRY(krc_spool_append(&b->spool, r->key.data, r->key.len, error));
@@ -77,10 +77,10 @@ static int pass_complete(struct krc_buffer *bytes, krc_backlog_fn *each, void *a
         do
             at += size;
         while (++n < KRC_SLICE_RECORDS && (size = parse(bytes, at, &next, &records[n])) > 0 &&
-               next.period == first.period && next.timestamp_type == first.timestamp_type);
+               next.directory == first.directory && next.timestamp_type == first.timestamp_type);
         struct krc_slice slice = {records, records + n,
                                   (enum krc_timestamp_type)first.timestamp_type};
-        KRC_TRY(each(arg, &slice, first.period, error));
+        KRC_TRY(each(arg, &slice, first.directory, error));
     }
     bytes->len -= at;
     if (at > 0)
@@ -100,27 +100,28 @@ static int drain_unsorted(struct krc_backlog *b, krc_backlog_fn *each, void *arg
 }
 
 struct dealing {
-    int32_t first_period, periods_each;
+    int32_t first_directory, directories_each;
     struct krc_backlog parts[WAYS];
 };
 
-static int deal(void *arg, const struct krc_slice *slice, int32_t period, krc_error *error)
+static int deal(void *arg, const struct krc_slice *slice, int32_t directory, krc_error *error)
 {
     struct dealing *d = arg;
-    int32_t part = (period - d->first_period) / d->periods_each;
-    return krc_backlog_add(&d->parts[part], slice, period, error);
+    int32_t part = (directory - d->first_directory) / d->directories_each;
+    return krc_backlog_add(&d->parts[part], slice, directory, error);
 }
 
 int krc_backlog_drain(struct krc_backlog *b, krc_backlog_fn *each, void *arg, krc_error *error)
 {
-    if (b->first_period == b->last_period)
+    if (b->first_directory == b->last_directory)
         return drain_unsorted(b, each, arg, error);
-    struct dealing d = {.first_period = b->first_period,
-                        .periods_each = (b->last_period - b->first_period) / WAYS + 1};
-    for (int i = 0; i < WAYS; i++)
+    struct dealing d = {.first_directory = b->first_directory,
+                        .directories_each = (b->last_directory - b->first_directory) / WAYS + 1};
+    int ways = (b->last_directory - b->first_directory) / d.directories_each + 1;
+    for (int i = 0; i < ways; i++)
         d.parts[i].spool.scratch = b->spool.scratch;
     int rc = drain_unsorted(b, deal, &d, error);
-    for (int i = 0; i < WAYS; i++) {
+    for (int i = 0; i < ways; i++) {
         if (rc >= 0)
             rc = krc_backlog_drain(&d.parts[i], each, arg, error);
         krc_spool_clear(&d.parts[i].spool);

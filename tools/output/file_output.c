@@ -14,15 +14,16 @@
 static struct krc_naming naming_of(const struct krc_output *out)
 {
     const struct krc_encoder_ops *encoder = out->kind.encoder;
-    struct krc_naming naming = {encoder->pattern,
-                                .by = (enum krc_partition_by)out->config->partition_by};
+    struct krc_naming naming = {encoder->pattern, .has_levels = out->partitioning != NULL};
     /* a member of a group has parts of a partition, and other members have what is between */
     bool has_several = out->options.rotate_bytes > 0 || out->period_ms > 0 || out->options.join ||
                        out->target.mode != KRC_FILE_GROWING;
-    if (naming.by != KRC_BY_NOTHING)
+    if (naming.has_levels) {
         naming.pattern = KRC_TOPIC_DIRECTORY;
-    else if (naming.pattern == KRC_STEM && has_several)
+        naming.first_level = out->partitioning->levels->name;
+    } else if (naming.pattern == KRC_STEM && has_several) {
         naming.pattern = KRC_STEM_OFFSET;
+    }
     snprintf(naming.extension, sizeof naming.extension, "%s%s", encoder->extension,
              encoder->format.compresses ? "" : out->kind.compression->extension);
     return naming;
@@ -38,8 +39,10 @@ int krc_files_claim(struct krc_output *out, krc_error *error)
                             .is_store_named = out->config->store_file[0] != '\0',
                             .mode = out->kind.sink->commit_ends_files ? whole : KRC_FILE_GROWING,
                             .config = out->config,
+                            .options = &out->options,
                             .lock = &out->lock};
     out->naming = naming_of(out);
+    out->target.admits_others = out->naming.pattern == KRC_TOPIC_DIRECTORY;
     return out->kind.target->open(&out->target, error);
 }
 

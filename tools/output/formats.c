@@ -59,7 +59,7 @@ int krc_output_kind_of(struct krc_output_kind *kind, const krc_config *config,
     if (kind->target != NULL) {
         kind->encoder = encoders[options->format];
         kind->format = &kind->encoder->format;
-        if (!kind->encoder->is_appendable || config->partition_by != KRC_BY_NOTHING)
+        if (!kind->encoder->is_appendable || krc_asks_for_directories(config))
             kind->sink = &krc_whole_sink;
     }
     if (kind->format->compresses && options->compression == KRC_REPLAY_PLAIN)

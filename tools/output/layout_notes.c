@@ -57,8 +57,6 @@ static int send_news(const struct krc_output *out, const char *topic, struct krc
     return rc;
 }
 
-static const char *const directories[] = {"", "*/", "*/*/"}; /* by enum krc_partition_by */
-
 int krc_note_new_schema_file(const struct krc_output *out, krc_error *error)
 {
     struct krc_strbuf text = {0};
@@ -68,7 +66,7 @@ int krc_note_new_schema_file(const struct krc_output *out, krc_error *error)
     krc_build(&text,
               "new files get the columns of the new schema; read old and new files together with "
               "FROM read_parquet('%s/TOPIC/%s*.parquet', union_by_name = true) in DuckDB",
-              out->path, directories[out->naming.by]);
+              out->path, krc_partitioning_glob(out->partitioning));
     KRC_TRY(send_news(out, "", &text, error));
     krc_build(&text, "if a field has changed its type, that query may fail or round numbers; then "
                      "replace its last argument with ");
@@ -134,7 +132,7 @@ int krc_note_layout_news(const struct krc_output *out, const char *topic,
     krc_build(&text,
               "a new version of the schema of \"%s\" has changed its columns; read old and new "
               "files together with FROM read_parquet('%s/%s/%s*.parquet', ",
-              topic, out->path, topic, directories[out->naming.by]);
+              topic, out->path, topic, krc_partitioning_glob(out->partitioning));
     if (news->change == KRC_JOINED_BY_CAST)
         build_casts_to_json(&text, out->decoder);
     else

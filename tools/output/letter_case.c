@@ -39,18 +39,23 @@ static int admit_stored_topic(void *spellings, const char *topic, krc_error *err
     return krc_spellings_admit(spellings, topic, error);
 }
 
-int krc_spellings_load(struct krc_topic_spellings *s, const struct krc_output *out,
-                       krc_error *error)
+int krc_disk_ignores_case(const struct krc_output *out, krc_error *error)
 {
     struct krc_storage *storage = out->target.storage;
     int64_t bytes;
     if (storage == NULL || !krc_storage_has(storage, KRC_HAS_PATHS))
-        return KRC_OK;
+        return 0;
     const char *own = out->journals != NULL ? "_KRC/SETTINGS" : "KRC.LOCK";
-    int ignores_case = storage->ops->stat(storage, own, &bytes, error);
+    return storage->ops->stat(storage, own, &bytes, error);
+}
+
+int krc_spellings_load(struct krc_topic_spellings *s, const struct krc_output *out,
+                       krc_error *error)
+{
+    int ignores_case = krc_disk_ignores_case(out, error);
     if (ignores_case <= 0)
         return ignores_case;
-    s->location = storage->location;
+    s->location = out->target.storage->location;
     return krc_output_each_topic(out, admit_stored_topic, s, error);
 }
 

@@ -8,6 +8,9 @@
 
 #include "output/output.h"
 
+/* Whether the output is on a disk that ignores letter case: 1 or 0.  Its settings must exist. */
+int krc_disk_ignores_case(const struct krc_output *out, krc_error *error) KRC_MUST_USE;
+
 /* The topic names that an output already uses.  A zeroed struct admits all topics. */
 struct krc_topic_spellings {
     const char *location; /* NULL: the output's file names are case-sensitive */

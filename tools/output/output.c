@@ -12,6 +12,7 @@
 
 #include "base/bytes.h"
 #include "base/clock.h"
+#include "base/metrics/stats.h"
 #include "base/names.h"
 #include "base/system.h"
 #include "consumer/source/history.h"
@@ -34,6 +35,21 @@ int64_t krc_file_commit_delay_ms(const krc_config *config, const char *to, int64
     return period_ms > 0 ? krc_least(period_ms, file_ms) : file_ms;
 }
 
+/*
+ * A commit within a period of --rotate would split its file.  So records wait for a whole period, unless
+ * the next period ends their file earlier.  A backup keeps its pace, on which its restore points depend.
+ */
+static int64_t whole_file_delay_ms(const struct krc_output *out)
+{
+    enum { LONGEST_WAIT_MS = 60 * 60 * 1000 };
+    const krc_config *config = out->config;
+    bool is_backup = config->policy != NULL || config->supervisor != NULL;
+    if (out->period_ms == 0 || !out->options.follow || is_backup ||
+        krc_config_given(config, "commit.max.delay.ms") != NULL)
+        return krc_file_commit_delay_ms(config, out->options.to, out->period_ms);
+    return krc_commit_delay_ms(krc_least(out->period_ms, LONGEST_WAIT_MS));
+}
+
 /* If each commit ends files, the defaults that suit growing files would leave them tiny. */
 static void choose_commits(struct krc_output *out)
 {
@@ -44,11 +60,13 @@ static void choose_commits(struct krc_output *out)
     if (out->kind.sink->commit_ends_files) {
         if (krc_config_given(config, "commit.interval.bytes") == NULL)
             bytes = rotate > 0 ? rotate : FILE_BYTES;
-        out->commit_delay_ms = krc_file_commit_delay_ms(config, out->options.to, out->period_ms);
+        out->commit_delay_ms = whole_file_delay_ms(out);
         if (out->kind.encoder->file_bytes > 0)
             bytes = krc_least(bytes, out->kind.encoder->file_bytes);
     }
     out->commit_interval = rotate > 0 ? krc_least(rotate, bytes) : bytes;
+    if (out->options.follow)
+        krc_stats_set(config->stats, KRC_STAT_SINK_DELAY, out->commit_delay_ms);
 }
 
 static void init(struct krc_output *out, struct krc_output_kind kind, krc_config *config,
@@ -187,7 +205,8 @@ int krc_output_open(struct krc_output *out, struct krc_output_kind kind, krc_con
     KRC_TRY(check_group(config, options, error));
     const struct krc_field_decoder_owner owner = {config, pass_note, .arg = config};
     KRC_TRY(krc_selection_new(&out->selection, &owner, decoder, error));
-    KRC_TRY(krc_time_field_new(&out->time_field, config, error));
+    KRC_TRY(krc_partitioning_new(&out->partitioning, config, error));
+    KRC_TRY(krc_time_field_new(&out->time_field, config, out->partitioning, error));
     KRC_TRY(krc_output_is_shared(&out->kind) ? open_in_bucket(out, here, error)
                                              : open_on_disk(out, here, error));
     KRC_TRY(krc_output_check_range(out, start_kind, here, error));
@@ -268,6 +287,7 @@ void krc_output_close(struct krc_output *out, bool discards)
     krc_selection_free(out->selection);
     krc_time_field_report(out->time_field, false);
     krc_time_field_free(out->time_field);
+    krc_partitioning_free(out->partitioning);
     krc_strbuf_free(&out->changes);
     free(out->guard);
     if (removes)

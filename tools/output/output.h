@@ -54,6 +54,8 @@ struct krc_output {
     bool has_avro_file; /* see output/first_schemas.c */
     /* The record filter, or NULL to write all records. */
     struct krc_selection *selection;
+    /* The levels of directories below that of a topic, or NULL if there are none. */
+    struct krc_partitioning *partitioning;
     /* The field that chooses a record's directory, or NULL if the record's timestamp does. */
     struct krc_time_field *time_field;
     /* The settings that this run may replace: each name and each value, followed by a NUL. */

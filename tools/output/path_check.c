@@ -11,6 +11,7 @@
 
 #include "base/vec.h"
 #include "consumer/handle.h"
+#include "output/level_sample.h"
 #include "output/read_ahead.h"
 #include "output/time_field.h"
 #include "scan/scan.h"
@@ -32,6 +33,7 @@ struct path_check {
     struct krc_field_finder finder;
     int64_t bytes_left;
     struct krc_time_sample times;
+    struct krc_level_sample *levels; /* set during the scan for the fields of directories */
     enum { SEE_PATHS, JUDGE_TEXTS, SETTLE_DOUBTS } goal; /* of a scan for conditions */
     bool has_decoder_failed;
 };
@@ -65,7 +67,7 @@ static bool has_doubts(const struct path_check *c)
 static int examine(struct path_check *c, krc_error *error)
 {
     const struct krc_record *record = c->finder.record;
-    if (!c->finder.paths->reads_times) {
+    if (!c->finder.paths->reads_times && c->levels == NULL) {
         struct krc_condition_check *texts = krc_selection_text_check(c->selection);
         KRC_TRY(krc_selection_survey(c->selection, &c->finder, error));
         KRC_TRY(krc_condition_check_record(texts, &c->finder, error));
@@ -77,8 +79,9 @@ static int examine(struct path_check *c, krc_error *error)
         krc_select_record(c->selection, c->decoder, c->finder.place, record, true, error);
     if (is_selected != 1)
         return is_selected;
-    c->bytes_left -= (int64_t)(record->key.len + record->value.len);
-    return krc_time_sample_add(&c->times, &c->finder, error);
+    c->bytes_left -= (int64_t)krc_record_size(record);
+    return c->levels != NULL ? krc_level_sample_add(c->levels, &c->finder, error)
+                             : krc_time_sample_add(&c->times, &c->finder, error);
 }
 
 static int examine_batch(void *arg, void *owner, krc_batch *batch,
@@ -177,6 +180,22 @@ static int check_time_field(struct path_check *c, krc_error *error)
     return rc < 0 ? rc : krc_time_sample_check(&c->times, field, error);
 }
 
+static int check_levels(struct path_check *c, krc_error *error)
+{
+    KRC_AUTO(krc_level_sample_free) struct krc_level_sample sample = {.out = c->out};
+    krc_finder_open(&c->finder, &c->out->partitioning->paths, c->decoder);
+    c->levels = &sample;
+    c->bytes_left = c->out->commit_interval;
+    int rc = read_logs(c, false, error);
+    c->bytes_left = INT64_MAX;
+    sample.is_after_first_commit = true;
+    if (rc >= 0 && !krc_level_sample_has_paths(&sample))
+        rc = read_logs(c, true, error);
+    c->levels = NULL;
+    krc_finder_close(&c->finder);
+    return rc < 0 ? rc : krc_level_sample_check(&sample, error);
+}
+
 /* A condition may be about a rare field, so all records count. */
 static int look_for_paths(struct path_check *c, krc_error *error)
 {
@@ -256,6 +275,8 @@ static int check_output(struct path_check *c, krc_error *error)
     KRC_TRY(open_check(c, c->config, error));
     if (!krc_selection_is_proven(c->selection))
         KRC_TRY(check_selection(c, NULL, error));
+    if (krc_partitioning_data_paths(c->out->partitioning) != 0)
+        KRC_TRY(check_levels(c, error));
     return checks_time_field(c->out) ? check_time_field(c, error) : KRC_OK;
 }
 
@@ -264,7 +285,8 @@ int krc_output_check_paths(const struct krc_output *out, krc_error *error)
     KRC_AUTO(close_check) struct path_check c = {out->config, &out->options, .out = out};
     krc_error why;
     KRC_TRY(krc_selection_check_wording(out->selection, error));
-    if (!checks_time_field(out) && krc_selection_is_proven(out->selection))
+    if (!checks_time_field(out) && krc_selection_is_proven(out->selection) &&
+        krc_partitioning_data_paths(out->partitioning) == 0)
         return KRC_OK;
     int rc = check_output(&c, &why);
     bool matters = is_verdict_or_fatal(&c, rc) || (c.has_decoder_failed && !out->options.follow);

@@ -70,4 +70,10 @@ static inline int64_t krc_commit_period_ms(int64_t delay_ms)
     return delay_ms * 4 / 5;
 }
 
+/* The reverse of krc_commit_period_ms. */
+static inline int64_t krc_commit_delay_ms(int64_t period_ms)
+{
+    return (period_ms * 5 + 3) / 4;
+}
+
 #endif

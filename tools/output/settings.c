@@ -34,7 +34,14 @@ struct output_option {
     /* Returns 1 if a run's value may replace the stored one, which is "none" for an option that was
      * not set, and otherwise 0.  NULL: the value never changes. */
     int (*may_replace)(const char *now, const char *then, krc_error *error);
+    /* Returns the value as it is stored.  NULL: it is stored as it was given. */
+    const char *(*spell)(const struct krc_output *out);
 };
+
+static const char *spell_levels(const struct krc_output *out)
+{
+    return out->partitioning != NULL ? out->partitioning->text : "none";
+}
 
 /* A property's texts begin with its name. */
 #define PROPERTY(group, meaning, texts, ...) texts
@@ -126,7 +133,8 @@ static int list_option(struct setting_list *list, const struct krc_output *out,
 {
     if (!option->is_remembered || !suits_format(option, out->kind.format))
         return KRC_OK;
-    struct krc_bytes value = value_of_option(option, out->config);
+    struct krc_bytes value = option->spell != NULL ? krc_bytes_of(option->spell(out))
+                                                   : value_of_option(option, out->config);
     const char *unset = default_of_option(option);
     struct setting *setting = &list->all[list->count++];
     *setting = (struct setting){option->name, option->flag, "none",

@@ -72,8 +72,8 @@ struct krc_sink {
     /* The checksums of the file in `at`, until the stream takes them over. */
     struct krc_proof proof;
     struct krc_whole_files *whole;
-    /* A missing file that is being written again: records of other periods are left out; NULL:
-     * none. */
+    /* A missing file that is being written again: records of other directories are left out;
+     * NULL: none. */
     const struct krc_stored_file *only_file;
 };
 

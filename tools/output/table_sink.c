@@ -259,7 +259,7 @@ static const char *objection(const krc_config *config, const krc_replay_options 
     if (o->format != KRC_REPLAY_JSONL || krc_asks_for_compression(o) || o->rotate_bytes > 0 ||
         o->rotate_hours > 0 || config->rotate_interval_ms > 0)
         return "format, compression and rotation are for files: a SQLite table has none";
-    if (config->partition_by != KRC_BY_NOTHING)
+    if (krc_asks_for_directories(config))
         return "--partition-by is for files: a SQLite table has no directories";
     return config->format_07 ? "a SQLite table cannot hold Kafka 0.7's compressed sets, whose "
                                "records share an offset: use --to DIR"

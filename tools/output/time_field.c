@@ -49,13 +49,14 @@ static int parse(struct krc_paths *paths, const char *text, krc_error *error)
     return KRC_OK;
 }
 
-int krc_time_field_new(struct krc_time_field **field, const krc_config *config, krc_error *error)
+int krc_time_field_new(struct krc_time_field **field, const krc_config *config,
+                       const struct krc_partitioning *levels, krc_error *error)
 {
     const char *text = krc_config_text(config, "partition.time.field");
     *field = NULL;
     if (*text == '\0')
         return KRC_OK;
-    if (config->partition_by == KRC_BY_NOTHING)
+    if (levels == NULL || levels->by == KRC_BY_NO_TIME)
         return krc_fail(error, KRC_E_INVALID,
                         FLAG " chooses a record's directory: add --partition-by day or hour");
     if (strlen(text) > TIME_PATHS_MAX)

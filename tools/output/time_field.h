@@ -4,16 +4,16 @@
 #ifndef KRC_OUTPUT_TIME_FIELD_H
 #define KRC_OUTPUT_TIME_FIELD_H
 
-#include "archive/file_names.h"
 #include "output/columns/slice.h"
 #include "output/decode/decoder.h"
 #include "output/decode/field_finder.h"
+#include "output/partitioning.h"
 
 struct krc_time_field;
 
 /* Parses the property.  `*field` is NULL if the property is not set.  Free it even after an error. */
 int krc_time_field_new(struct krc_time_field **field, const krc_config *config,
-                       krc_error *error) KRC_MUST_USE;
+                       const struct krc_partitioning *levels, krc_error *error) KRC_MUST_USE;
 void krc_time_field_free(struct krc_time_field *field);
 
 /* Returns the property's text. */

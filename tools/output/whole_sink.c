@@ -1,9 +1,9 @@
 /*
- * The sink of whole files: a commit ends a file for each period of time that has records.
+ * The sink of whole files: a commit ends a file for each directory that has records.
  *
- * An encoder at work needs megabytes, and there may be thousands of partitions and periods.  So
- * records wait in a backlog, and the commit encodes one file after the other.  To save that detour, a
- * few busy sinks are *direct*: they encode the records of one period as they come.  The encoder gets
+ * An encoder at work needs megabytes, and there may be thousands of partitions and directories.
+ * So records wait in a backlog, and the commit encodes one file after the other.  To save that detour, a
+ * few busy sinks are *direct*: they encode the records of one directory as they come.  The encoder gets
  * the same records either way, so the bytes do not depend on which sinks those are.
  */
 #include <stdatomic.h>
@@ -12,7 +12,7 @@
 #include "base/vec.h"
 #include "output/backlog.h"
 #include "output/file_output.h"
-#include "output/time_field.h"
+#include "output/placement.h"
 #include "output/topic_layouts.h"
 #include "store_tables/sinks.h"
 #include "util/cleanup.h"
@@ -29,6 +29,7 @@ struct krc_whole_output {
     struct krc_scratch *scratch;
     atomic_int direct_left;
     struct krc_topic_layouts *layouts; /* NULL: the columns do not depend on records */
+    struct krc_placement *placement;   /* NULL: there are no levels of directories */
     atomic_size_t files, late_tiny_files;
     atomic_bool has_warned;
 };
@@ -38,7 +39,7 @@ struct ended_file {
     int64_t first_offset;
     struct krc_proof proof;
     struct krc_written written;
-    int32_t period;
+    int32_t directory;
 };
 
 struct krc_whole_files {
@@ -49,6 +50,9 @@ struct krc_whole_files {
     struct krc_census census[2]; /* of the backlog */
     struct krc_buffer layout;    /* the first sink of a topic has it for all in the commit */
     int32_t newest_period;       /* of the commit before */
+    struct krc_directories directories;
+    int32_t directory; /* of the file that is being encoded, and its name */
+    char levels[KRC_PLACED_NAME_MAX + 1];
 };
 
 static int start(struct krc_output *out, krc_error *error)
@@ -61,6 +65,7 @@ static int start(struct krc_output *out, krc_error *error)
     if (out->kind.format->has_columns && krc_field_decoder_has_schemas(out->decoder) &&
         (out->whole->layouts = krc_topic_layouts_new(out)) == NULL)
         return krc_fail_nomem(error, sizeof *out->whole);
+    KRC_TRY(krc_placement_new(&out->whole->placement, out, error));
     return krc_files_start(out, error);
 }
 
@@ -71,6 +76,7 @@ static void stop(struct krc_output *out)
         return;
     krc_scratch_free(out->whole->scratch);
     krc_topic_layouts_free(out->whole->layouts);
+    krc_placement_free(out->whole->placement);
     free(out->whole);
 }
 
@@ -83,7 +89,9 @@ static int open_sink(struct krc_sink *sink, krc_error *error)
     struct krc_stream *stream = &sink->encoder.stream;
     stream->has_labels = strcmp(stream->naming->extension, KRC_COMPRESSED_SEGMENT) == 0;
     stream->rested.scratch = sink->encoder.scratch;
-    return KRC_OK;
+    stream->levels = sink->whole->levels;
+    return krc_directories_open(&sink->whole->directories, sink->output->whole->placement, sink,
+                                error);
 }
 
 static void clear(struct krc_sink *sink)
@@ -96,9 +104,11 @@ static void clear(struct krc_sink *sink)
     free(w->ended);
     krc_census_clear(w->census);
     krc_buffer_free(&w->layout);
+    krc_directories_clear(&w->directories);
     sink->encoder.layout = NULL;
     *w = (struct krc_whole_files){.backlog.spool = w->backlog.spool,
-                                  .newest_period = w->newest_period};
+                                  .newest_period = w->newest_period,
+                                  .directories = w->directories};
 }
 
 static void close_sink(struct krc_sink *sink)
@@ -112,11 +122,14 @@ static void close_sink(struct krc_sink *sink)
 
 /* ---- Writing --------------------------------------------------------------------------------- */
 
-static int encode(void *arg, const struct krc_slice *slice, int32_t period, krc_error *error)
+static int encode(void *arg, const struct krc_slice *slice, int32_t directory, krc_error *error)
 {
     struct krc_sink *sink = arg;
     const struct krc_encoder_ops *ops = sink->output->kind.encoder;
-    sink->encoder.stream.period = period;
+    if (sink->encoder.stream.state == KRC_STREAM_CLOSED) {
+        sink->whole->directory = directory;
+        krc_directories_name(&sink->whole->directories, directory, sink->whole->levels);
+    }
     sink->written.records += (int64_t)krc_slice_count(slice);
     sink->written.last_offset = slice->end[-1].offset;
     for (const struct krc_record *r = slice->begin; r < slice->end; r++)
@@ -134,7 +147,7 @@ static int try_direct(struct krc_sink *sink, krc_error *error)
     atomic_int *left = &sink->output->whole->direct_left;
     int expected = *left;
     if (w->is_direct || expected == 0 || krc_spool_length(&w->backlog.spool) < BUSY_BYTES ||
-        w->backlog.first_period != w->backlog.last_period ||
+        w->backlog.first_directory != w->backlog.last_directory ||
         !atomic_compare_exchange_strong(left, &expected, expected - 1))
         return KRC_OK;
     w->is_direct = true;
@@ -146,53 +159,38 @@ static struct krc_file closed_file(const struct krc_sink *sink, const struct end
     struct krc_file file = {sink->output->target.storage, .length = ended->proof.bytes};
     struct krc_file_id id = krc_file_id_of(sink->place->topic, sink->place->partition,
                                            sink->at.history, ended->first_offset);
-    id.period = ended->period;
+    char levels[KRC_PLACED_NAME_MAX + 1];
+    krc_directories_name(&sink->whole->directories, ended->directory, levels);
+    id.levels = levels;
     krc_format_file_name(&sink->output->naming, &id, file.name);
     return file;
 }
 
-static bool is_of_only_file(const struct krc_sink *sink, int32_t period)
+static bool is_of_only_file(const struct krc_sink *sink, int32_t directory)
 {
-    struct ended_file such = {sink->only_file->first_offset, .period = period};
+    struct ended_file such = {sink->only_file->first_offset, .directory = directory};
     struct krc_file file = closed_file(sink, &such);
     return strcmp(file.name, sink->only_file->name) == 0;
 }
 
-static enum krc_sorting sorting_of(const struct krc_sink *sink)
+static int write_by_directory(struct krc_sink *sink, const struct krc_slice *all, krc_error *error)
 {
-    return sink->only_file != NULL ? sink->only_file->sorting : KRC_SORTING_CURRENT;
-}
-
-/* Returns the period of the slice's record `r`.  `times_ms` is NULL if the timestamps decide. */
-static inline int32_t period_of_record(const struct krc_sink *sink, const struct krc_slice *slice,
-                                       const int64_t *times_ms, const struct krc_record *r)
-{
-    int32_t period = krc_period_of(sink->output->naming.by,
-                                   times_ms != NULL ? times_ms[r - slice->begin] : r->timestamp_ms);
-    return period == KRC_NO_PERIOD && sorting_of(sink) != KRC_SORTING_WITH_NULL ? 0 : period;
-}
-
-static int write_by_period(struct krc_sink *sink, const struct krc_slice *all, krc_error *error)
-{
-    int64_t found_ms[KRC_SLICE_RECORDS];
-    int64_t *times_ms = sink->output->time_field != NULL ? found_ms : NULL;
-    if (times_ms != NULL)
-        KRC_TRY(krc_time_field_read(sink->output->time_field, sink->output->decoder, sink->place,
-                                    all, sink->only_file != NULL, sorting_of(sink), times_ms,
-                                    error));
+    struct krc_whole_files *w = sink->whole;
+    int32_t numbers[KRC_SLICE_RECORDS];
+    KRC_TRY(krc_directories_choose(&w->directories, all, numbers, error));
     for (struct krc_slice part = *all; part.begin < all->end; part.begin = part.end) {
         const struct krc_record *r = part.begin;
-        int32_t period = period_of_record(sink, all, times_ms, r);
+        const int32_t *number = &numbers[r - all->begin], directory = *number;
         size_t bytes = 0;
-        for (; r < all->end && period_of_record(sink, all, times_ms, r) == period; r++)
+        for (; r < all->end && *number == directory; r++, number++)
             bytes += krc_record_size(r);
         part.end = r;
-        if (sink->only_file != NULL && !is_of_only_file(sink, period))
+        if (sink->only_file != NULL && !is_of_only_file(sink, directory))
             continue;
         sink->uncommitted += (int64_t)bytes;
-        KRC_TRY(sink->whole->is_direct && period == sink->encoder.stream.period
-                    ? encode(sink, &part, period, error)
-                    : krc_backlog_add(&sink->whole->backlog, &part, period, error));
+        KRC_TRY(w->is_direct && directory == w->directory
+                    ? encode(sink, &part, directory, error)
+                    : krc_backlog_add(&w->backlog, &part, directory, error));
     }
     return KRC_OK;
 }
@@ -214,7 +212,7 @@ static int write_item(struct krc_sink *sink, struct krc_item *item, krc_error *e
                 KRC_TRY(krc_census_add_record(sink->whole->census, out->decoder, sink->place,
                                               &records[n], error));
         KRC_TRY(rc);
-        KRC_TRY(write_by_period(sink, &(struct krc_slice){records, records + n, type}, error));
+        KRC_TRY(write_by_directory(sink, &(struct krc_slice){records, records + n, type}, error));
     }
     return is_previewed ? KRC_OK : try_direct(sink, error);
 }
@@ -226,9 +224,11 @@ static int free_whole_buffers(struct krc_sink *sink, krc_error *error)
 
 static enum krc_commit_reason due(const struct krc_sink *sink, const struct krc_item *next)
 {
-    return next != NULL && sink->uncommitted > 0 && krc_files_rotates(sink, next)
-               ? KRC_COMMIT_NEW_FILE
-               : KRC_COMMIT_NOT_DUE;
+    if (next == NULL)
+        return krc_directories_are_full(&sink->whole->directories) ? KRC_COMMIT_SIZE
+                                                                   : KRC_COMMIT_NOT_DUE;
+    return sink->uncommitted > 0 && krc_files_rotates(sink, next) ? KRC_COMMIT_NEW_FILE
+                                                                  : KRC_COMMIT_NOT_DUE;
 }
 
 /* ---- Committing ------------------------------------------------------------------------------ */
@@ -275,7 +275,7 @@ static int end_file(struct file_batch *b, krc_error *error)
     KRC_TRY(krc_stream_drain(stream, error));
     KRC_TRY(KRC_GROW(w->ended, w->count, error));
     struct ended_file *ended = &w->ended[w->count++];
-    *ended = (struct ended_file){sink->at.file_offset, .written = sink->written, stream->period};
+    *ended = (struct ended_file){sink->at.file_offset, .written = sink->written, w->directory};
     sink->written = KRC_NOTHING_WRITTEN;
     b->files[b->count++] = krc_stream_take_file(stream, &ended->proof);
     if (b->count < FILES_AT_ONCE)
@@ -284,12 +284,13 @@ static int end_file(struct file_batch *b, krc_error *error)
     return prepare_batch(b, KRC_OK, error);
 }
 
-static int encode_sorted(void *arg, const struct krc_slice *slice, int32_t period, krc_error *error)
+static int encode_sorted(void *arg, const struct krc_slice *slice, int32_t directory,
+                         krc_error *error)
 {
     struct file_batch *b = arg;
-    if (period != b->sink->encoder.stream.period)
+    if (directory != b->sink->whole->directory)
         KRC_TRY(end_file(b, error));
-    return encode(b->sink, slice, period, error);
+    return encode(b->sink, slice, directory, error);
 }
 
 static void warn_of_tiny_files(const struct krc_output *out, const char *topic)
@@ -300,29 +301,32 @@ static void warn_of_tiny_files(const struct krc_output *out, const char *topic)
              "every %s that has late records; replay to a new target %s, or commit less often (a "
              "larger --rotate, and with --follow a longer commit.max.delay.ms)",
              (size_t)out->whole->late_tiny_files, (size_t)out->whole->files,
-             out->naming.by == KRC_BY_DAY ? "day" : "hour",
-             out->naming.by == KRC_BY_DAY ? "without --partition-by" : "with --partition-by day");
+             out->partitioning->by == KRC_BY_DAY ? "day" : "hour",
+             out->partitioning->by == KRC_BY_DAY ? "without --partition-by"
+                                                 : "with --partition-by day");
     struct krc_event note = krc_note_event(KRC_KIND_SMALL_FILES, topic, text);
     out->config->note(out->config->note_arg, &note);
 }
 
 /* A file is late if a later period had a record before its last one.  They end in the order of their
- * periods, but for that of a direct sink, which is first. */
+ * periods, but for that of a direct sink, which is first.  With levels of fields, the numbers of the
+ * directories are no periods. */
 static void count_tiny_files(const struct krc_sink *sink)
 {
     struct krc_whole_output *all = sink->output->whole;
     struct krc_whole_files *w = sink->whole;
     int64_t later_from = INT64_MAX;
-    if (w->count == 0 || sink->output->time_field != NULL) /* its user expects late records */
+    if (w->count == 0 || w->directories.count > 0 ||
+        sink->output->time_field != NULL) /* its user expects late records */
         return;
     for (size_t i = w->count; i-- > 0;) {
         const struct ended_file *f = &w->ended[i];
-        bool is_late = f->period < w->newest_period || f->period < w->ended->period ||
+        bool is_late = f->directory < w->newest_period || f->directory < w->ended->directory ||
                        later_from < f->written.last_offset;
-        all->late_tiny_files += is_late && f->proof.bytes < TINY_BYTES && f->period > 0;
+        all->late_tiny_files += is_late && f->proof.bytes < TINY_BYTES && f->directory > 0;
         later_from = f->first_offset < later_from ? f->first_offset : later_from;
     }
-    w->newest_period = w->ended[w->count - 1].period;
+    w->newest_period = w->ended[w->count - 1].directory;
     all->files += w->count;
     if (all->late_tiny_files >= TINY_FILES_MIN && all->late_tiny_files > all->files / 2 &&
         !atomic_exchange(&all->has_warned, true))
@@ -366,6 +370,7 @@ static int end_files(struct file_batch *b, krc_error *error)
     KRC_TRY(krc_backlog_drain(&w->backlog, encode_sorted, b, error));
     KRC_TRY(end_file(b, error));
     count_tiny_files(b->sink);
+    krc_directories_review(&w->directories);
     for (size_t i = 0; i < w->count; i++)
         if (w->ended[i].first_offset >= at->file_offset) {
             at->file_offset = w->ended[i].first_offset;

@@ -97,6 +97,9 @@ bool krc_is_safe_file_name(const char *name)
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-=";
     for (;; name++) {
         size_t len = strspn(name, letters);
+        if (memchr(name, '=', len) != NULL) /* the value of a directory may have more */
+            while (name[len] == '%' || (unsigned char)name[len] >= 0x80)
+                len += 1 + strspn(name + len + 1, letters);
         if (len <= 2 && strspn(name, ".") == len)
             return false;
         if (*(name += len) != '/')

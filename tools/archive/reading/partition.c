@@ -43,7 +43,7 @@ static bool should_have(const struct krc_extent *e, struct krc_offset_range gap)
     bool knows_first = row->bytes > 0 && (settings->has_segments || row->records > 0);
     if (e->file->storage == NULL || (knows_first && gap.from == row->first_offset))
         return true;
-    if (e->file->state == KRC_ARCHIVED_SHORT && (settings->is_by_time || gap.to == e->to))
+    if (e->file->state == KRC_ARCHIVED_SHORT && (settings->has_levels || gap.to == e->to))
         return true;
     return row->last_offset >= gap.from && row->last_offset < gap.to;
 }

@@ -2,10 +2,11 @@
  * Finds stray copies of an archive's files, whose records a query engine would count twice.
  *
  * Other replays and other programs may share the directory.  So a file is a stray only if it has the
- * extension and the size of a listed file, and its name does not say that it contains other records.
+ * extension and the size of a listed file, and also its name or its checksum.
  */
 #include "backup/verify/strays.h"
 
+#include "archive/proof.h"
 #include "base/files.h"
 #include "base/findings/findings.h"
 #include "base/names.h"
@@ -20,17 +21,52 @@ static int by_size(const void *left, const void *right)
     return (a > b) - (a < b);
 }
 
-static bool looks_like(const struct krc_entry *entry, const struct krc_manifest_file *file)
+static bool has_extension_of(const char *name, const struct krc_manifest_file *file)
 {
-    const char *name = krc_last_part(entry->name), *own = krc_last_part(file->row.name);
-    const char *extension = strrchr(name, '.'), *own_extension = strrchr(own, '.');
+    const char *extension = strrchr(name, '.'), *own = strrchr(file->row.name, '.');
+    return extension != NULL && own != NULL && strcmp(extension, own) == 0;
+}
+
+static bool is_id_of(const struct krc_file_id *id, const struct krc_stored_file *row)
+{
+    return strcmp(id->topic, row->topic) == 0 && id->partition == row->partition &&
+           id->history == row->history && id->first_offset == row->first_offset;
+}
+
+/* Kafka Connect writes TOPIC+PARTITION+OFFSET.EXTENSION.  It may have too many files to read them. */
+static bool is_name_of_connect(const char *name)
+{
+    const char *plus = strchr(name, '+');
+    return plus != NULL && plus[1 + strspn(plus + 1, "0123456789")] == '+';
+}
+
+/* Returns the one of `count` files with the entry's size that it is a copy of, or NULL.  A file that krc
+ * cannot read is another program's. */
+static const struct krc_manifest_file *find_original(const struct krc_entry *entry,
+                                                     const struct krc_manifest_file *const *files,
+                                                     size_t count)
+{
+    const char *name = krc_last_part(entry->name);
     struct krc_file_id id;
-    if (extension == NULL || own_extension == NULL || strcmp(extension, own_extension) != 0)
-        return false;
-    return krc_parse_any_file_name(name, &id) < 0 ||
-           !krc_is_topic_name(id.topic, strlen(id.topic)) ||
-           (strcmp(id.topic, file->row.topic) == 0 && id.partition == file->row.partition &&
-            id.history == file->row.history && id.first_offset == file->row.first_offset);
+    bool has_id =
+        krc_parse_any_file_name(name, &id) >= 0 && krc_is_topic_name(id.topic, strlen(id.topic));
+    bool is_read = false;
+    uint64_t checksum = 0;
+    krc_error ignored;
+    for (size_t i = 0; i < count && !is_name_of_connect(name); i++) {
+        const struct krc_stored_file *row = &files[i]->row;
+        if (!has_extension_of(name, files[i]) || (has_id && !is_id_of(&id, row)))
+            continue;
+        if (has_id || !row->checksum.is_known || row->bytes != entry->bytes)
+            return files[i];
+        if (!is_read && krc_compute_checksum(files[i]->storage, entry->name, row->bytes, &checksum,
+                                             &ignored) != 1)
+            return NULL;
+        is_read = true;
+        if (checksum == row->checksum.value)
+            return files[i];
+    }
+    return NULL;
 }
 
 /* `files` are sorted by size.  Returns NULL if the entry is listed, or is no copy. */
@@ -38,19 +74,16 @@ static const struct krc_manifest_file *original_of(const struct krc_entry *entry
                                                    const struct krc_manifest_file *const *files,
                                                    size_t count)
 {
-    const struct krc_manifest_file *original = NULL;
-    size_t low = 0;
+    size_t low = 0, end;
     for (size_t high = count; low < high;)
         if (files[(low + high) / 2]->size < entry->bytes)
             low = (low + high) / 2 + 1;
         else
             high = (low + high) / 2;
-    for (; low < count && files[low]->size == entry->bytes; low++)
-        if (strcmp(files[low]->row.name, entry->name) == 0)
+    for (end = low; end < count && files[end]->size == entry->bytes; end++)
+        if (strcmp(files[end]->row.name, entry->name) == 0)
             return NULL;
-        else if (original == NULL && looks_like(entry, files[low]))
-            original = files[low];
-    return original;
+    return find_original(entry, files + low, end - low);
 }
 
 static int report_strays(const struct krc_manifest *m, const struct krc_manifest_file *const *files,

@@ -125,8 +125,8 @@ static const char *objection(const krc_config *config, const krc_replay_options 
         return "segments keep batches whole, so they take no --key, --header, --grep or --where: "
                "use "
                "another format";
-    if (config->partition_by != KRC_BY_NOTHING)
-        return "segments keep batches whole, so they cannot be sorted into directories by time: "
+    if (krc_asks_for_directories(config))
+        return "segments keep batches whole, so they cannot be sorted into directories: "
                "use --rotate, or another format";
     return NULL;
 }

@@ -323,7 +323,7 @@ int krc_journal_add(struct krc_journal *j, struct krc_file *staged, const struct
                                        .key = {j->newest.topic, id->partition, id->history,
                                                .first_offset = id->first_offset,
                                                .plain_bytes = staged->plain_length}};
-    if (j->site->naming->by != KRC_BY_NOTHING)
+    if (j->site->naming->has_levels)
         file->key.sorting = j->rewritten != NULL ? j->rewritten->row.sorting : KRC_SORTING_CURRENT;
     stpcpy(file->name, staged->name);
     staged->state = NULL;

@@ -2,7 +2,7 @@
  * Refuses an archive that has files beyond their partition's newest commit.
  *
  * One page of names after the newest file is enough, however old the archive is.  A file elsewhere, as
- * in an earlier directory by time, shows when a new file gets its name.
+ * in an earlier directory of --partition-by, shows when a new file gets its name.
  *
  * krc does not delete such files.  If commits were lost, they may be the only copy of their records; and an
  * owner that is suspended before the deletion would later delete its successor's file.
@@ -17,9 +17,10 @@ enum { PAGE_NAMES = 1000 };
 static void name_prefix(const struct krc_naming *naming, const struct krc_file_id *id, char *prefix)
 {
     krc_format_file_name(naming, id, prefix);
-    prefix[naming->by != KRC_BY_NOTHING
-               ? strcspn(prefix, "=")
-               : strlen(prefix) - strlen(naming->extension) - KRC_OFFSET_DIGITS] = '\0';
+    if (naming->has_levels)
+        stpcpy(strchr(prefix, '/') + 1, naming->first_level != NULL ? naming->first_level : "");
+    else
+        prefix[strlen(prefix) - strlen(naming->extension) - KRC_OFFSET_DIGITS] = '\0';
 }
 
 static int judge_page(const struct krc_commit_object *c, const struct krc_naming *naming,

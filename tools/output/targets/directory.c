@@ -49,6 +49,8 @@ static int visit(const struct walk *w, const char *directory, int fd, const char
     struct krc_file file = {.storage = w->target->storage};
     char *name = file.name;
     int len = snprintf(name, sizeof file.name, "%s%s%s", directory, *directory ? "/" : "", entry);
+    if (len >= (int)sizeof file.name) /* no replay has written it */
+        return KRC_OK;
     int cut = len - (int)strlen(w->suffix);
     bool matters = cut > 0 && strcmp(name + cut, w->suffix) == 0;
     name[matters ? cut : len] = '\0';
@@ -93,7 +95,8 @@ static int recover(const struct krc_target *t, krc_file_fn *judge, void *arg, kr
 
 /* ---- The directory --------------------------------------------------------------------------- */
 
-/* Accepts the lock, the store and the files that SQLite keeps beside it. */
+/* Accepts the lock, the store and the files that SQLite keeps beside it.  Among the files of others, it
+ * looks only where a replay writes. */
 static int refuse_foreign(void *target, char name[KRC_FILE_NAME_MAX], krc_error *error)
 {
     static const char *const suffixes[] = {"", "-wal", "-shm", "-journal"};
@@ -105,6 +108,10 @@ static int refuse_foreign(void *target, char name[KRC_FILE_NAME_MAX], krc_error 
     for (size_t i = 0; i < 4; i++)
         if (strncmp(name, store, len) == 0 && strcmp(name + len, suffixes[i]) == 0)
             return KRC_FILE_IGNORED;
+    if (t->admits_others && !krc_is_name_of_a_replay(name))
+        return strchr(name, '/') == NULL || strchr(krc_last_part(name), '=') != NULL
+                   ? KRC_FILE_DIRECTORY /* if it is one */
+                   : KRC_FILE_IGNORED;
     return krc_fail(error, KRC_E_MISMATCH,
                     "%s has %s, but no replay was started there (%s has none, or krc.lock is "
                     "missing): use an empty directory",

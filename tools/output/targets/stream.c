@@ -41,7 +41,7 @@ int krc_stream_resume(struct krc_stream *s, krc_error *error)
 {
     struct krc_file_id id =
         krc_file_id_of(s->place->topic, s->place->partition, s->at->history, s->at->file_offset);
-    id.period = s->period;
+    id.levels = s->levels;
     s->file.length = s->at->length;
     s->file.plain_length = 0;
     s->file.state = NULL;

@@ -36,7 +36,7 @@ struct krc_stream {
     struct krc_file file;
     /* The checksums of `file`; the owner sets them when it resumes a file. */
     struct krc_proof proof;
-    int32_t period; /* the day or hour of `file`, if its name has one */
+    const char *levels; /* the directories of the next file, as in struct krc_file_id */
     const struct krc_naming *naming;
     const struct krc_topic_partition *place;
     struct krc_stored_sink *at;       /* the present file, and its committed length */

@@ -15,6 +15,9 @@ struct krc_target {
     /* The mode in which files of records are written. */
     enum krc_file_mode mode;
     const krc_config *config;
+    const krc_replay_options *options;
+    /* All files are in the directories of their topics, so another program may write here, too. */
+    bool admits_others;
     /* The lock, if the target needs a lock.  The output releases it. */
     struct krc_lock *lock;
     struct krc_storage *storage; /* `open` sets these two; the output closes the storage */
@@ -34,7 +37,8 @@ struct krc_target_ops {
     bool is_shared;
     /* Opens the target, and creates it if necessary. */
     int (*open)(struct krc_target *target, krc_error *error);
-    /* Fails with KRC_E_MISMATCH if the target contains anything but the store and the lock. */
+    /* Fails with KRC_E_MISMATCH if the target contains anything but the store and the lock; with
+     * `admits_others`, only for what a replay may have written. */
     int (*check_empty)(const struct krc_target *target, krc_error *error);
     /* Stages the files of a commit. */
     int (*prepare)(const struct krc_target *target, struct krc_file *files, krc_error *error);

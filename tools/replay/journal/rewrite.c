@@ -77,12 +77,14 @@ static int end_file(struct krc_partition_writer *w, krc_error *error)
                             krc_selection_text(out->selection)};
     KRC_TRY(out->kind.sink->prepare(&w->sink, KRC_COMMIT_NEW_FILE, error));
     if (krc_whole_sink_ended(&w->sink, &row)) {
-        if (row.records > file->row.records && out->time_field != NULL)
+        if (row.records > file->row.records &&
+            (out->time_field != NULL || krc_partitioning_data_paths(out->partitioning) != 0))
             return krc_fail(error, KRC_E_MISMATCH,
                             "cannot write %s again, whose upload the server has damaged: "
-                            "--time-field now sorts records of other files into it; count it as "
+                            "%s now sorts records of other files into it; count it as "
                             "lost with -X s3.missing.files=skip, or replay into a new output",
-                            file->row.name);
+                            file->row.name,
+                            out->time_field != NULL ? "--time-field" : "--partition-by");
         KRC_TRY(krc_journal_describe(w->journal->next.last, &row, error));
         file->is_replaced = true;
         file->lost -= krc_least(row.records, file->lost);

@@ -38,7 +38,7 @@ static const char *file_name(const struct krc_naming *naming, const char *topic,
                              int32_t history, int64_t offset)
 {
     static char name[KRC_FILE_NAME_MAX];
-    struct krc_file_id id = {"", partition, history, offset, KRC_NO_PERIOD};
+    struct krc_file_id id = {"", partition, history, offset, NULL};
     strcpy(id.topic, topic);
     krc_format_file_name(naming, &id, name);
     return name;
