@@ -4,6 +4,7 @@
 #include "output/condition_check.h"
 
 #include "base/strbuf.h"
+#include "output/decode/path_types.h"
 #include "util/cleanup.h"
 
 struct krc_text_verdict {
@@ -98,34 +99,20 @@ static const char *objection_of(const struct krc_type *type, const struct krc_co
 }
 
 /* What the types at the end of one path say about one text.  A union has several. */
-struct type_walk {
+struct type_verdict {
     const struct krc_condition *condition;
-    const struct krc_path *path;
     bool is_allowed;
     const struct krc_type *objector;
 };
 
-static void walk_type(struct type_walk *w, const struct krc_type *type, int depth)
+static void judge_by_type(void *arg, const struct krc_type *type, bool)
 {
-    const struct krc_path_step *step = depth < w->path->count ? &w->path->steps[depth] : NULL;
-    const struct krc_type *member;
+    struct type_verdict *v = arg;
     if (type->kind == KRC_TYPE_JSON) {
-        w->is_allowed |= type->json_fallback_reason != KRC_ONLY_NULL;
-    } else if (step == NULL && !krc_is_union(type)) {
-        w->is_allowed |= objection_of(type, w->condition) == NULL;
-        w->objector = type;
-    } else if (step != NULL &&
-               type->kind == (step->index == KRC_STEP_MEMBER ? KRC_TYPE_MAP : KRC_TYPE_LIST)) {
-        walk_type(w, type->first, depth + 1);
-    } else if (type->kind == KRC_TYPE_RECORD) {
-        KRC_EACH_TYPE (member, type) {
-            bool is_named =
-                step != NULL && step->index == KRC_STEP_MEMBER &&
-                (krc_bytes_are(step->name, member->name) ||
-                 (member->is_branch && krc_bytes_are(step->name, krc_short_name(member->name))));
-            if (is_named || member->is_branch)
-                walk_type(w, member, depth + is_named);
-        }
+        v->is_allowed |= type->json_fallback_reason != KRC_ONLY_NULL;
+    } else {
+        v->is_allowed |= objection_of(type, v->condition) == NULL;
+        v->objector = type;
     }
 }
 
@@ -160,35 +147,25 @@ static int doubt_text(struct krc_condition_check *check, size_t index, const str
     return KRC_OK;
 }
 
-static bool is_of_envelope(const struct krc_writer_schema *schema)
-{
-    return schema->describe == krc_describe_json &&
-           ((const struct krc_json_shape *)schema->self)->is_of_envelope;
-}
-
-static int judge_by_schema(struct krc_condition_check *check, enum krc_record_field which,
+/* Returns 1 once all texts are settled. */
+static int judge_by_schema(void *arg, enum krc_record_field which,
                            const struct krc_writer_schema *schema, krc_error *error)
 {
-    struct krc_types types = {0};
-    struct krc_type root = {0};
-    schema->describe(schema->self, &types, &root);
-    int rc = types.has_failed ? krc_fail_nomem(error, sizeof root) : KRC_OK;
-    for (size_t i = 0; rc >= 0 && i < check->conditions->count; i++) {
-        const struct krc_condition *c = &check->conditions->list[i];
-        struct type_walk w = {c, .path = &check->paths->list[c->path]};
-        if (check->verdicts[i].state == TEXT_ALLOWED || (int)w.path->root != (int)which)
+    struct krc_condition_check *check = arg;
+    KRC_AUTO(krc_described_free) struct krc_described types = {};
+    KRC_TRY(krc_describe_schema(&types, schema, error));
+    for (size_t i = 0; i < check->conditions->count; i++) {
+        struct type_verdict v = {.condition = &check->conditions->list[i]};
+        const struct krc_path *path = &check->paths->list[v.condition->path];
+        if (check->verdicts[i].state == TEXT_ALLOWED || (int)path->root != (int)which)
             continue;
-        walk_type(&w, &root, 0);
-        if (is_of_envelope(schema) && w.path->count > 0 &&
-            krc_bytes_are(w.path->steps->name, "payload"))
-            walk_type(&w, &root, 1);
-        if (w.is_allowed)
+        krc_each_type_at(&types, path, judge_by_type, &v);
+        if (v.is_allowed)
             allow_text(check, i);
-        else if (w.objector != NULL)
-            rc = doubt_text(check, i, w.objector, error);
+        else if (v.objector != NULL)
+            KRC_TRY(doubt_text(check, i, v.objector, error));
     }
-    krc_arena_free(&types.arena);
-    return rc;
+    return check->unsettled == 0;
 }
 
 /* JSON need not obey its schema.  Without a schema, a field may be anything in the next record. */
@@ -229,41 +206,14 @@ int krc_condition_check_record(struct krc_condition_check *check, struct krc_fie
     return KRC_OK;
 }
 
-static int judge_by_registry(struct krc_condition_check *check, struct krc_field_decoder *decoder,
-                             enum krc_record_field which, const char *topic, krc_error *error)
-{
-    const struct krc_writer_schema *usual = &check->latest[which];
-    struct krc_versions versions = {0};
-    struct krc_types types = {0};
-    struct krc_type root = {0}; /* has the name of a Protobuf message */
-    if (usual->self != NULL)
-        usual->describe(usual->self, &types, &root);
-    int rc = krc_field_decoder_list_versions(decoder, which, topic,
-                                             usual->self != NULL ? usual : NULL, &versions, error);
-    for (size_t i = versions.count; rc >= 0 && check->unsettled > 0 && i-- > 0;) {
-        const struct krc_writer_schema version = krc_version_at(&versions, i, root.record);
-        if (version.self != NULL)
-            rc = judge_by_schema(check, which, &version, error);
-    }
-    free(versions.list);
-    krc_arena_free(&types.arena);
-    return rc < 0 ? rc : KRC_OK;
-}
-
 int krc_condition_check_versions(struct krc_condition_check *check,
                                  struct krc_field_decoder *decoder, const char *topic,
                                  krc_error *error)
 {
-    KRC_KEY_AND_VALUE (which) {
-        struct krc_writer_schema schema;
-        if (check->unsettled == 0 || check->paths->of_root[which] == 0 ||
-            !krc_field_decoder_decodes(decoder, which, &schema))
-            continue;
-        if (krc_field_decoder_has_fixed_schema(decoder, which))
-            KRC_TRY(judge_by_schema(check, which, &schema, error));
-        else
-            KRC_TRY(judge_by_registry(check, decoder, which, topic, error));
-    }
+    KRC_KEY_AND_VALUE (which)
+        if (check->unsettled > 0 && check->paths->of_root[which] != 0)
+            KRC_TRY(krc_each_known_schema(decoder, which, topic, &check->latest[which],
+                                          judge_by_schema, check, error));
     return KRC_OK;
 }
 
