@@ -400,7 +400,8 @@ static int begin_output(struct reading *r, krc_error *error)
     r->selects = rc >= 0 && (rc & KRC_TEXT_SELECTS) != 0;
     if (r->decodes && r->options->output == READ_DIGEST)
         rc = cmd_error(error, KRC_E_INVALID, "--digest and --decode exclude each other");
-    r->decodes |= r->options->columns != NULL;
+    r->drops = rc >= 0 && (rc & KRC_TEXT_DROPS) != 0 && r->options->output != READ_COUNT;
+    r->decodes |= r->options->columns != NULL || r->drops;
     if (rc >= 0 && r->options->output == READ_CSV && r->options->columns == NULL)
         rc = krc_text_add(r->out, KRC_CSV_HEADER, strlen(KRC_CSV_HEADER), error);
     r->watches_for_binary = read_shows_bytes_on_terminal(r->options);

@@ -58,7 +58,7 @@ struct reading {
     size_t count;
     size_t at;    /* the partition of the last batch */
     int64_t left; /* records until -c is reached */
-    bool commits, selects, decodes;
+    bool commits, selects, drops, decodes;
     /* Values are printed unescaped to a terminal, and no binary value has been seen yet. */
     bool watches_for_binary;
     /* The range starts or ends at a time, and no late record was reported yet. */

@@ -54,7 +54,7 @@ static const struct cmd_flag flags[] = {
      .set = cmd_set_choice, AT(encoding), .least = KRC_JSON_BASE64},
     {0, "csv", NULL, "print CSV with a header, for spreadsheets", .set = set_output,
      .least = READ_CSV},
-    {0, "columns", "PATH,...",
+    {0, "columns", "[NAME=]PATH,...",
      "give --csv a column for each of these fields, such as offset,key.id,value.user.name",
      .set = cmd_set_text, AT(columns), .repeat = CMD_REPEAT_REFUSED},
     {0, "count", NULL, "print only the number of records; exit as with -e, and commit nothing",

@@ -118,7 +118,9 @@ static bool decode(struct reading *r, const struct krc_batch_info *info, struct 
         record->key = (struct krc_bytes){0};
     if (has_format && !cmd_format_uses(&options->format, "sSR"))
         record->value = (struct krc_bytes){0};
-    int rc = options->columns != NULL
+    int rc = r->drops ? krc_text_drop(r->out, info, record, &error) : KRC_OK;
+    if (rc == KRC_OK)
+        rc = options->columns != NULL
                  ? krc_text_find_columns(r->out, info, record,
                                          r->selects && !options->latest_per_key, &error)
                  : krc_text_decode(r->out, info, record, &error);
@@ -144,7 +146,9 @@ static inline int print_record(struct reading *r, const struct krc_batch_info *i
 static int take_record(struct reading *r, const struct krc_batch_info *info,
                        struct krc_record *record, krc_error *error)
 {
-    int is_selected = r->selects ? krc_text_select(r->out, info, record, error) : 1;
+    int is_selected = r->drops ? krc_text_check_drops(r->out, info, record, error) : KRC_OK;
+    if (is_selected == KRC_OK)
+        is_selected = r->selects ? krc_text_select(r->out, info, record, error) : 1;
     if (is_selected < 0) {
         r->is_misused = is_selected == KRC_E_INVALID;
         return r->is_misused ? is_selected : stop_before_record(r, error);

@@ -280,7 +280,7 @@ struct krc {
     bool has_polled;  /* krc_poll was called, so krc_read is refused */
     bool is_of_tool;  /* krc_open_for_tool has opened it */
     bool is_scanning; /* a tool reads for its own purposes, and not for the application */
-    /* record.filter is set, and whoever polls has not said that it applies the filter. */
+    /* record.filter or record.drop is set, and whoever polls has not said that it applies them. */
     bool has_unapplied_filter;
     /* An optional callback for offsets that have no records to deliver, such as markers. */
     struct {

@@ -56,14 +56,16 @@ static int check_properties(krc *handle, krc_error *error)
 
 bool krc_has_filter(const krc_config *config)
 {
-    return *krc_config_text(config, "record.filter") != '\0';
+    return *krc_config_text(config, "record.filter") != '\0' ||
+           *krc_config_text(config, "record.drop") != '\0';
 }
 
 KRC_COLD int krc_refuse_filter(krc_error *error)
 {
-    return krc_fail(error, KRC_E_INVALID,
-                    "a consumer cannot apply record.filter: remove it, and select the records in "
-                    "your program");
+    return krc_fail(
+        error, KRC_E_INVALID,
+        "a consumer cannot apply record.filter or record.drop: remove the property, and "
+        "select the records and their fields in your program");
 }
 
 int krc_open_handle(krc **out, const krc_config *config, struct uv_loop_s *loop,

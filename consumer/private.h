@@ -446,7 +446,8 @@ int krc_poll_wait(krc *handle, int64_t until_ms, bool has_waited, krc_error *err
 /* Returns KRC_E_STATE, because a callback has called krc_close. */
 int krc_refuse_closed(krc_error *error);
 
-/* Returns whether record.filter is set.  Only the tools can apply it, so the core refuses to read. */
+/* Returns whether record.filter or record.drop is set.  Only the tools can apply them, so the core
+ * refuses to read. */
 bool krc_has_filter(const krc_config *config);
 int krc_refuse_filter(krc_error *error);
 

@@ -384,8 +384,8 @@ KRC_API int krc_check_archives(const krc_config *config, const char *const *topi
 
 /*
  * A builder for the columns that docs/reference/tables.md describes.  It follows "decode.key",
- * "decode.value", "columns.portable" and "record.filter".  Its notes go to the function of
- * krc_config_set_note.  Only one thread may use it at a time.  Once it has failed to get a schema or
+ * "decode.value", "columns.portable", "record.filter" and "record.drop".  Its notes go to the function
+ * of krc_config_set_note.  Only one thread may use it at a time.  Once it has failed to get a schema or
  * to allocate memory, all its calls fail.
  */
 typedef struct krc_arrow krc_arrow;
@@ -421,7 +421,7 @@ KRC_API int krc_arrow_preview(krc_arrow *arrow, const struct krc_batch_info *inf
  *     avro:FILE does not accept.
  *
  * With "arrow.strict=false", neither is an error.  If you poll for the batches yourself, set
- * "record.filter" only for the builder, because krc_poll refuses it.
+ * "record.filter" and "record.drop" only for the builder, because krc_poll refuses them.
  */
 KRC_API int krc_arrow_add(krc_arrow *arrow, const struct krc_batch_info *info, const uint8_t *data,
                           const struct krc_record_spans *spans, krc_error *error) KRC_MUST_USE;

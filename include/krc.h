@@ -428,7 +428,7 @@ typedef struct krc_batch krc_batch;
  *     krc_assign returns this error.  With the kind KRC_KIND_OTHER_CLUSTER, a broker's address leads
  *     to another cluster; reading has ended, and each later call fails in the same way.
  *   - KRC_E_STATE: the consumer has been used with krc_read, or is embedded.
- *   - KRC_E_INVALID: "record.filter" is set, which only replays and Arrow's builder apply.
+ *   - KRC_E_INVALID: "record.filter" or "record.drop" is set; only replays and Arrow apply those.
  */
 KRC_API int krc_poll(krc *krc, int timeout_ms, krc_batch **batch) KRC_MUST_USE;
 

@@ -42,7 +42,21 @@
       "portable", "", "replay", \
       "write only types and encodings that Spark, Iceberg, Delta and other engines all read, " \
       "and give columns to JSON that has a schema (--format parquet)", \
-      true, .formats = "parquet", .refusal = "is only for Parquet: add --format parquet")
+      true, .formats = "parquet", .refusal = "is only for Parquet: add --format parquet") \
+    X(P_KEPT(P_REPLAYS, "replay.columns", "[NAME=]PATH,...", "", \
+          "Makes a replay write flat rows of Parquet or JSON with only these columns (--columns)."), \
+      "columns", "[NAME=]PATH,...", "replay", \
+      "write flat rows with only these columns; value.* stands for all fields of the value", \
+      true, .formats = "jsonl parquet", .refusal = "is only for files of JSON lines or Parquet", \
+      .repeated_in = "decode", .mark = " --columns ", .spell = spell_columns) \
+    X(P_KEPT(P_TOOLS(P_READING), "record.drop", "PATH,...", "", \
+          "Removes these fields, the key or headers from the records of krc read, replays and " \
+          "Arrow tables (--drop). A call that would return whole records fails."), \
+      "drop", "PATH,...", "read|replay", \
+      "keep these fields out of all output, as in value.email,value.users[].phone,key,headers.user", \
+      true, .formats = "jsonl raw parquet sqlite", .repeated_in = "delimiter", .mark = " --drop ", \
+      .refusal = "cannot change segments, which keep batches whole: use another format", \
+      .may_replace = krc_drops_extend, .check_change = krc_output_check_added_drops)
 /* clang-format on */
 
 #endif

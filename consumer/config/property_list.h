@@ -349,7 +349,7 @@ enum { KRC_PROPERTY_GROUPS(P_GROUP_CONSTANT) P_GROUP_COUNT };
         "Selects the records of krc read, replays and Arrow tables (--key, --header, --grep, " \
         "--where). %XX stands for any byte. A call that would return unfiltered records fails."), \
     P_FLAG(P_TOOLS(P_READING), "record.filter.check.paths", "true", checks_filter_paths, \
-        "Treats a path of --where that no record has, a text that no schema allows, and a first " \
+        "Treats a path that no record has, a text of --where that no schema allows, and a first " \
         "path of --time-field without a time as mistakes. Set it to false for a field or a " \
         "symbol that only future records will have."), \
     P_MS(P_NETWORK, "request.timeout.ms", "30000", request_timeout_ms, 0, INT32_MAX, \

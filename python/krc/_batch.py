@@ -151,14 +151,14 @@ class Batch(BatchBase):
 
 
 class UnfilteredBatch(Batch):
-    """A batch of a consumer with "record.filter".  Only its conversion to Arrow applies the filter."""
+    """A batch of a consumer with "record.filter" or "record.drop", which only Arrow applies."""
 
     __slots__ = ()
 
     def _refuse(self, *_arguments: object, **_named: object) -> NoReturn:
         raise errors.InvalidError(
-            "this call would ignore record.filter: use pyarrow.table(batch) or krc.read(), or "
-            "remove the property and select the records in your program")
+            "this call would ignore record.filter or record.drop: use pyarrow.table(batch) or "
+            "krc.read(), or remove the property and select the records in your program")
 
     __iter__ = offsets = timestamps_ms = keys = values = key_bytes = value_bytes = _refuse
     decoded_keys = decoded_values = _refuse

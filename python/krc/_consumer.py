@@ -90,7 +90,8 @@ class Consumer(Handle):
         config.on_registry_failure = on_registry_failure
         if token is not None:
             config.set_token(token)
-        with config.without("record.filter"):  # the batches enforce it, and libkrc's polls would fail
+        # The batches enforce these two, and libkrc's polls would fail.
+        with config.without("record.filter"), config.without("record.drop"):
             super().__init__(config, lib.krc_open, lib.krc_close)
         self._builder = Builder(self._config)
         self.__reader.bind(self, self._event, self._builder)

@@ -30,9 +30,9 @@ def read(properties: Properties, *topics: str | Iterable[str], config_file: Path
     expression.  `start` and `until` are per partition: an offset, or the first record at or after a
     datetime (a naive one is local time).
 
-    The properties "decode.key", "decode.value", "columns.portable" and "record.filter" apply.  A
-    file's "group.id", "isolation.level" and "auto.offset.reset" do not.  In a cluster, an `until`
-    in the future waits for that time.
+    The properties "decode.key", "decode.value", "columns.portable", "record.filter" and
+    "record.drop" apply.  A file's "group.id", "isolation.level" and "auto.offset.reset" do not.  In
+    a cluster, an `until` in the future waits for that time.
 
     Reading fails if offsets are lost or skipped, or if records are left out, as behind a stuck
     transaction; with `allow_loss`, that is only logged, and is in Range.accounts or in `findings`.

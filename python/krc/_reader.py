@@ -32,7 +32,8 @@ class Reader(ReaderBase):
         self._has_cluster = self._config.has("bootstrap.servers")
         shared = self._handle, event, self._config.flag, self._config.is_busy
         decoders = decoders_of(self._config)
-        batches = UnfilteredBatch if self._config.has("record.filter") else Batch
+        is_filtered = self._config.has("record.filter") or self._config.has("record.drop")
+        batches = UnfilteredBatch if is_filtered else Batch
         self._bind(tuple(map(ctypes.addressof, shared)), consumer._lock, batches, builder, decoders)
 
     def fetched_of(self, topic: str, partition: int) -> int:

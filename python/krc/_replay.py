@@ -25,7 +25,8 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
            format: Literal["jsonl", "raw", "segment", "parquet"] = "jsonl",
            compression: Literal["gzip", "zstd", "lz4", "none"] | None = None,
            compression_level: int = 0, partition_by: str | None = None,
-           time_field: str | None = None, portable: bool = False,
+           time_field: str | None = None, columns: str | None = None, drop: str | None = None,
+           portable: bool = False,
            base64: bool = False, delimiter: bytes | None = None, rotate_bytes: int = 0,
            rotate_hours: int = 0, jobs: int = 1, max_records: int = 0, new_history: bool = False,
            new_schema: bool = False,
@@ -54,15 +55,15 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
     With `new_schema`, it continues although a schema file has changed.  `partition_by` names the
     levels of directories, such as "hour", "year,month,day" or "value.tenant,day".  `time_field`, such
     as "value.at,value.sent_at", gives them their time in place of the record's timestamp.
-    krc_replay_options in krc.h has the rest.
+    `columns`, such as "value.*,at=offset", writes flat rows.  `drop`, such as "value.email,key",
+    keeps fields out of the output.  krc_replay_options in krc.h has the rest.
     """
     if start is None:
         start = STORED if join else default_start(properties)
     start, until = bound(start, "start"), bound(until, "until")
-    if partition_by is not None:
-        properties = {**properties, "partition.by": partition_by}
-    if time_field is not None:
-        properties = {**properties, "partition.time.field": time_field}
+    paths = {"partition.by": partition_by, "partition.time.field": time_field,
+             "replay.columns": columns, "record.drop": drop}
+    properties = {**properties, **{name: got for name, got in paths.items() if got is not None}}
     if portable:
         properties = {**properties, "columns.portable": True}
     if new_schema:

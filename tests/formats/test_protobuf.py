@@ -208,7 +208,7 @@ def test_files_that_registries_do_not_store(tmp_path):
 def test_unknown_fields_are_reported_and_kept(tmp_path):
     data = All(a_int32=1).SerializeToString() + b"\xf8\x07\x01"
     rows, said = read(tmp_path, [data], ALL, status=3)
-    assert rows[0]["value"] == {"a_int32": 1} and "fields that their schema lacks" in said
+    assert rows[0]["value"] == {"a_int32": 1} and "their schema does not declare" in said
     row, = by_duckdb(to_parquet(tmp_path, [data], ALL, 3))
     assert (row["value"]["a_int32"], row["value_bytes"]) == (1, data)
 

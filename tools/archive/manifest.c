@@ -125,8 +125,12 @@ int krc_manifest_check_readable(const struct krc_manifest *m, bool reads_committ
         return krc_fail(error, KRC_E_UNSUPPORTED,
                         "%s was written with %s%s, as its %s says, so it cannot give the original "
                         "records back; only segments and plain JSON lines are backups",
-                        m->storage->location, is_other_format ? "--format " : "--decode",
-                        is_other_format ? s->format : "", krc_last_part(m->path));
+                        m->storage->location,
+                        s->has_column_list ? "--columns"
+                        : is_other_format  ? "--format "
+                                           : "--decode",
+                        is_other_format && !s->has_column_list ? s->format : "",
+                        krc_last_part(m->path));
     if (s->has_lines && !s->is_committed && reads_committed)
         return krc_fail(
             error, KRC_E_UNSUPPORTED,

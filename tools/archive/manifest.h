@@ -152,7 +152,7 @@ struct krc_archive_settings {
     const char *format;     /* as in --format */
     const char *cluster_id; /* "": unknown */
     bool has_segments, has_lines;
-    bool is_base64, is_decoded, is_filtered, has_levels;
+    bool is_base64, is_decoded, is_filtered, has_levels, has_column_list, has_dropped_fields;
     /* The records were read with isolation.level=read_committed. */
     bool is_committed;
     bool is_shared; /* the members of a group write to the archive together */

@@ -61,6 +61,8 @@ int krc_manifest_take_settings(struct krc_manifest *m, struct krc_store *store, 
     KRC_TRY(take_setting(&t, "isolation.level", "read_uncommitted", "read_committed",
                          &s->is_committed));
     KRC_TRY(take_setting(&t, "decode", "none", NULL, &s->is_decoded));
+    KRC_TRY(take_setting(&t, "replay.columns", "none", NULL, &s->has_column_list));
+    KRC_TRY(take_setting(&t, "record.drop", "none", NULL, &s->has_dropped_fields));
     KRC_TRY(take_setting(&t, "filter", "none", NULL, &s->is_filtered));
     KRC_TRY(take_setting(&t, "partition.by", "none", NULL, &s->has_levels));
     KRC_TRY(take_setting(&t, "join", "no", NULL, &s->is_shared));

@@ -14,9 +14,25 @@ static int add_cell(struct krc_buffer *out, int column, struct krc_bytes text, k
 int krc_csv_columns_begin(struct krc_csv_columns *c, struct krc_paths *paths, const char *list,
                           struct krc_buffer *out, krc_error *error)
 {
-    KRC_TRY(c->count = krc_paths_take_list(paths, list, "--columns", c->paths, error));
-    for (int i = 0; i < c->count; i++)
-        KRC_TRY(add_cell(out, i, krc_bytes_of(paths->list[c->paths[i]].text), error));
+    paths->takes_stars = true;
+    do {
+        struct krc_bytes name;
+        if (c->count == KRC_PATHS_MAX)
+            return krc_fail(error, KRC_E_INVALID, "too many paths with --columns: use at most %d",
+                            KRC_PATHS_MAX);
+        KRC_TRY(krc_take_column_name(paths, &list, &name, "--columns", error));
+        int index = krc_paths_take_listed(paths, &list, "--columns", error);
+        KRC_TRY(index);
+        const struct krc_path *path = &paths->list[index];
+        if (path->has_star)
+            return krc_fail(error, KRC_E_INVALID,
+                            "the header of CSV comes before the records, so it cannot have %.200s: "
+                            "list the fields, or use krc replay --columns",
+                            path->text);
+        KRC_TRY(
+            add_cell(out, c->count, name.data != NULL ? name : krc_bytes_of(path->text), error));
+        c->paths[c->count++] = (uint8_t)index;
+    } while (*list++ == ',');
     return krc_buffer_append(out, "\r\n", 2, error);
 }
 

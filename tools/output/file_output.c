@@ -150,6 +150,8 @@ int krc_files_open_encoder(struct krc_sink *sink, krc_error *error)
         .options = &out->options,
         .decoder = out->decoder,
         .decoded = sink->decoded,
+        .columns = out->columns,
+        .directories = out->partitioning,
         .compression = {out->kind.compression->codec, out->options.compression_level, sink->worker},
         .stream = {.file = {out->target.storage, .mode = out->target.mode},
                    .naming = &out->naming,
@@ -197,6 +199,7 @@ static int encode_records(struct krc_sink *sink, struct krc_item *item, krc_erro
     struct krc_record record;
     int rc;
     while ((rc = krc_sink_next_record(sink, item, &record, error)) == 1) {
+        KRC_TRY(krc_sink_drop_fields(sink, &record, 1, error));
         KRC_TRY(ops->write_record(&sink->encoder, &record, type, error));
         sink->written.records++;
         sink->written.last_offset = record.offset;

@@ -68,6 +68,8 @@ int krc_note_new_schema_file(const struct krc_output *out, krc_error *error)
               "FROM read_parquet('%s/TOPIC/%s*.parquet', union_by_name = true) in DuckDB",
               out->path, krc_partitioning_glob(out->partitioning));
     KRC_TRY(send_news(out, "", &text, error));
+    if (out->columns != NULL) /* the other queries are for the usual columns */
+        return KRC_OK;
     krc_build(&text, "if a field has changed its type, that query may fail or round numbers; then "
                      "replace its last argument with ");
     build_casts_to_json(&text, out->decoder);
@@ -85,6 +87,8 @@ static void list_new_variants(struct variant_list *list, const struct krc_type *
     enum { NAMES_BYTES = 150 };
     const struct krc_type *member;
     char inner[160];
+    if (type->use == KRC_UNUSED)
+        return;
     if (type->variant_of != 0 && !type->is_stored && list->names.buffer.len > NAMES_BYTES)
         list->unnamed++;
     else if (type->variant_of != 0 && !type->is_stored)
@@ -119,6 +123,19 @@ static int note_variants(const struct krc_output *out, const char *topic,
     return rc;
 }
 
+/* The queries for these cases name the usual columns, so the manual has to do. */
+static int note_flat_risks(const struct krc_output *out, const char *topic,
+                           const struct krc_layout_news *news, krc_error *error)
+{
+    struct krc_strbuf text = {0};
+    if (news->change == KRC_JOINED_BY_NAME && news->rounded[KRC_RECORD_KEY].buffer.len == 0 &&
+        news->rounded[KRC_RECORD_VALUE].buffer.len == 0)
+        return KRC_OK;
+    krc_build(&text, "a column has changed its type or gained a struct, so that query may fail or "
+                     "round numbers; docs/reference/tables.md shows how to give DuckDB the types");
+    return send_news(out, topic, &text, error);
+}
+
 int krc_note_layout_news(const struct krc_output *out, const char *topic,
                          const struct krc_layout *layout, const struct krc_layout_news *news,
                          krc_error *error)
@@ -133,13 +150,15 @@ int krc_note_layout_news(const struct krc_output *out, const char *topic,
               "a new version of the schema of \"%s\" has changed its columns; read old and new "
               "files together with FROM read_parquet('%s/%s/%s*.parquet', ",
               topic, out->path, topic, krc_partitioning_glob(out->partitioning));
-    if (news->change == KRC_JOINED_BY_CAST)
+    if (news->change == KRC_JOINED_BY_CAST && out->columns == NULL)
         build_casts_to_json(&text, out->decoder);
     else
         krc_build(&text, "union_by_name = true");
     krc_build(&text,
               ") in DuckDB, or replay into a new archive, whose files all get the same columns");
     KRC_TRY(send_news(out, topic, &text, error));
+    if (out->columns != NULL)
+        return note_flat_risks(out, topic, news, error);
     if (news->change == KRC_JOINED_WITH_NESTING) {
         krc_build(&text, "if that query fails with an internal error, as it may in DuckDB 2.0.1, "
                          "replace its last argument with ");

@@ -193,6 +193,44 @@ static void pass_note(void *arg, enum krc_kind kind, const char *topic, const ch
     config->note(config->note_arg, &note);
 }
 
+/* A usual line of JSON must keep its members, so that it can be read back.  Engines would show such a
+ * directory in their place. */
+static int check_level(const struct krc_output *out, const struct krc_directory_level *level,
+                       krc_error *error)
+{
+    static const char *const members[] = {"topic",     "partition",     "offset",
+                                          "timestamp", "timestampType", "leaderEpoch",
+                                          "key",       "value",         "headers"};
+    KRC_TRY(krc_drops_refuse_use(out->drops, level->path, "--partition-by", error));
+    if (out->columns != NULL || strcmp(out->kind.format->name, "jsonl") != 0 ||
+        strcmp(level->name, level->path->text) == 0)
+        return KRC_OK;
+    for (size_t i = 0; i < sizeof members / sizeof *members; i++)
+        if (strcasecmp(level->name, members[i]) == 0)
+            return krc_fail(error, KRC_E_INVALID,
+                            "the directories of %.200s would hide the member %s of each line: give "
+                            "them another name in --partition-by, as in NAME=PATH",
+                            level->path->text, members[i]);
+    return KRC_OK;
+}
+
+/* Parses the properties that name fields. */
+static int open_fields(struct krc_output *out, krc_error *error)
+{
+    const struct krc_field_decoder_owner owner = {out->config, pass_note, .arg = out->config};
+    KRC_TRY(krc_selection_new(&out->selection, &owner, out->decoder, error));
+    KRC_TRY(krc_partitioning_new(&out->partitioning, out->config, error));
+    KRC_TRY(krc_time_field_new(&out->time_field, out->config, out->partitioning, error));
+    KRC_TRY(krc_drops_new(&out->drops, &owner, out->decoder, error));
+    const struct krc_column_context context = {out->decoder, out->drops, out->partitioning,
+                                               out->kind.format->has_columns};
+    KRC_TRY(krc_column_list_new(&out->columns, &owner, context, error));
+    for (int i = 0; out->partitioning != NULL && i < out->partitioning->count; i++)
+        if (out->partitioning->levels[i].path != NULL)
+            KRC_TRY(check_level(out, &out->partitioning->levels[i], error));
+    return KRC_OK;
+}
+
 int krc_output_open(struct krc_output *out, struct krc_output_kind kind, krc_config *config,
                     const krc_replay_options *options, enum krc_start_kind start_kind,
                     struct krc_field_decoder *decoder, const struct krc_cluster_here *here,
@@ -203,10 +241,7 @@ int krc_output_open(struct krc_output *out, struct krc_output_kind kind, krc_con
     out->has_avro_file = krc_output_has_avro_file(out);
     snprintf(out->cluster_id, sizeof out->cluster_id, "%s", krc_cluster_id_here(here));
     KRC_TRY(check_group(config, options, error));
-    const struct krc_field_decoder_owner owner = {config, pass_note, .arg = config};
-    KRC_TRY(krc_selection_new(&out->selection, &owner, decoder, error));
-    KRC_TRY(krc_partitioning_new(&out->partitioning, config, error));
-    KRC_TRY(krc_time_field_new(&out->time_field, config, out->partitioning, error));
+    KRC_TRY(open_fields(out, error));
     KRC_TRY(krc_output_is_shared(&out->kind) ? open_in_bucket(out, here, error)
                                              : open_on_disk(out, here, error));
     KRC_TRY(krc_output_check_range(out, start_kind, here, error));
@@ -287,6 +322,9 @@ void krc_output_close(struct krc_output *out, bool discards)
     krc_selection_free(out->selection);
     krc_time_field_report(out->time_field, false);
     krc_time_field_free(out->time_field);
+    krc_column_list_free(out->columns);
+    krc_drops_report(out->drops);
+    krc_drops_free(out->drops);
     krc_partitioning_free(out->partitioning);
     krc_strbuf_free(&out->changes);
     free(out->guard);

@@ -6,6 +6,7 @@
 
 #include "base/strbuf.h"
 #include "consumer/cluster_check.h"
+#include "output/column_list.h"
 #include "output/journal/journals.h"
 #include "output/selection.h"
 #include "output/sink.h"
@@ -58,6 +59,9 @@ struct krc_output {
     struct krc_partitioning *partitioning;
     /* The field that chooses a record's directory, or NULL if the record's timestamp does. */
     struct krc_time_field *time_field;
+    /* The fields that are removed, and the only columns that are written.  Each may be NULL. */
+    struct krc_drops *drops;
+    struct krc_column_list *columns;
     /* The settings that this run may replace: each name and each value, followed by a NUL. */
     struct krc_strbuf changes;
     const char *path; /* `to` without "sqlite:" */
@@ -125,6 +129,10 @@ int krc_output_check_range(const struct krc_output *out, enum krc_start_kind sta
 /* output/path_check.c: refuses, with KRC_E_INVALID, paths that the source's records do not have. */
 int krc_output_check_paths(const struct krc_output *out, krc_error *error) KRC_MUST_USE;
 
+/* The same for the paths of record.drop that the output's `earlier` setting does not have. */
+int krc_output_check_added_drops(const struct krc_output *out, const char *earlier,
+                                 krc_error *error) KRC_MUST_USE;
+
 /* Stores `changes`.  Call it when nothing can refuse the run any more. */
 int krc_output_accept_changes(struct krc_output *out, krc_error *error) KRC_MUST_USE;
 
@@ -168,6 +176,18 @@ static inline int krc_sink_next_record(struct krc_sink *sink, struct krc_item *i
             return rc;
     }
     return 0;
+}
+
+/* Removes the dropped fields from records that are about to be written.  Their new bytes are valid until the
+ * thread's next call. */
+[[nodiscard]] static inline int krc_sink_drop_fields(const struct krc_sink *sink,
+                                                     struct krc_record *records, size_t count,
+                                                     krc_error *error)
+{
+    struct krc_drops *drops = sink->output->drops;
+    return drops == NULL
+               ? KRC_OK
+               : krc_drops_apply(drops, sink->place, records, count, &sink->decoded->kept, error);
 }
 
 /* Returns why a commit is due before the item `next` is written.  If `next` is NULL, returns why a

@@ -90,19 +90,6 @@ static enum krc_directory_kind kind_of_word(const char *word, size_t len)
 
 /* ---- Levels of fields ------------------------------------------------------------------------ */
 
-static struct krc_bytes root_of(const struct krc_path *path)
-{
-    return (struct krc_bytes){(const uint8_t *)path->text, strcspn(path->text, ".[")};
-}
-
-static struct krc_bytes last_member_of(const struct krc_path *path)
-{
-    for (int i = path->count; i-- > 0;)
-        if (path->steps[i].index == KRC_STEP_MEMBER)
-            return path->steps[i].name;
-    return root_of(path);
-}
-
 static int check_name(const char *name, size_t len, const struct krc_path *path, krc_error *error)
 {
     if (*name == '_' || *name == '.')
@@ -143,7 +130,7 @@ static int take_field(struct krc_partitioning *p, const char **text, krc_error *
                         "[0], and write a name that contains = or ! as [\"NAME\"]",
                         path->text);
     if (!is_named)
-        name = last_member_of(path);
+        name = krc_last_name_of(path, path->count);
     const char *kept = krc_arena_text(&p->paths.arena, name);
     if (kept == NULL)
         return krc_fail_nomem(error, name.len);
@@ -156,9 +143,9 @@ static int take_field(struct krc_partitioning *p, const char **text, krc_error *
 static void spell_field(struct krc_strbuf *text, const struct krc_directory_level *level)
 {
     const struct krc_path *path = level->path;
-    if (!krc_bytes_are(last_member_of(path), level->name))
+    if (!krc_bytes_are(krc_last_name_of(path, path->count), level->name))
         krc_build(text, "%s=", level->name);
-    krc_build_bytes(text, path->text, root_of(path).len);
+    krc_build_bytes(text, path->text, krc_last_name_of(path, 0).len);
     for (const struct krc_path_step *s = path->steps; s < path->steps + path->count; s++) {
         const char *name = (const char *)s->name.data;
         if (s->index != KRC_STEP_MEMBER) {

@@ -11,6 +11,7 @@
 
 #include "base/vec.h"
 #include "consumer/handle.h"
+#include "output/field_check.h"
 #include "output/level_sample.h"
 #include "output/read_ahead.h"
 #include "output/time_field.h"
@@ -32,8 +33,12 @@ struct path_check {
     struct krc_selection *selection; /* NULL: there is no filter */
     struct krc_field_finder finder;
     int64_t bytes_left;
+    /* Takes the finder's record, and returns 1 once nothing is left to prove. */
+    int (*examine)(struct path_check *c, krc_error *error);
     struct krc_time_sample times;
-    struct krc_level_sample *levels; /* set during the scan for the fields of directories */
+    struct krc_level_sample *levels;
+    struct krc_field_check *fields;
+    bool stops_when_settled;                             /* in a scan for `fields` */
     enum { SEE_PATHS, JUDGE_TEXTS, SETTLE_DOUBTS } goal; /* of a scan for conditions */
     bool has_decoder_failed;
 };
@@ -63,25 +68,43 @@ static bool has_doubts(const struct path_check *c)
     return krc_selection_text_check(c->selection)->doubts > 0 || check_kinds(c, &why) < 0;
 }
 
-/* Returns 1 once nothing is left to prove. */
-static int examine(struct path_check *c, krc_error *error)
+static int examine_conditions(struct path_check *c, krc_error *error)
 {
-    const struct krc_record *record = c->finder.record;
-    if (!c->finder.paths->reads_times && c->levels == NULL) {
-        struct krc_condition_check *texts = krc_selection_text_check(c->selection);
-        KRC_TRY(krc_selection_survey(c->selection, &c->finder, error));
-        KRC_TRY(krc_condition_check_record(texts, &c->finder, error));
-        return c->goal == SEE_PATHS     ? krc_selection_is_proven(c->selection)
-               : c->goal == JUDGE_TEXTS ? texts->unsettled == 0
-                                        : !has_doubts(c);
-    }
-    int is_selected =
-        krc_select_record(c->selection, c->decoder, c->finder.place, record, true, error);
+    struct krc_condition_check *texts = krc_selection_text_check(c->selection);
+    KRC_TRY(krc_selection_survey(c->selection, &c->finder, error));
+    KRC_TRY(krc_condition_check_record(texts, &c->finder, error));
+    return c->goal == SEE_PATHS     ? krc_selection_is_proven(c->selection)
+           : c->goal == JUDGE_TEXTS ? texts->unsettled == 0
+                                    : !has_doubts(c);
+}
+
+static int is_written(struct path_check *c, krc_error *error)
+{
+    return krc_select_record(c->selection, c->decoder, c->finder.place, c->finder.record, true,
+                             error);
+}
+
+static int examine_directory(struct path_check *c, krc_error *error)
+{
+    int is_selected = is_written(c, error);
     if (is_selected != 1)
         return is_selected;
-    c->bytes_left -= (int64_t)krc_record_size(record);
+    c->bytes_left -= (int64_t)krc_record_size(c->finder.record);
     return c->levels != NULL ? krc_level_sample_add(c->levels, &c->finder, error)
                              : krc_time_sample_add(&c->times, &c->finder, error);
+}
+
+/* A rare field is looked for in all records, but a readable record only in those of a first commit. */
+static int examine_fields(struct path_check *c, krc_error *error)
+{
+    int is_selected = c->stops_when_settled ? 0 : is_written(c, error);
+    KRC_TRY(is_selected);
+    KRC_TRY(krc_field_check_record(c->fields, &c->finder, is_selected, error));
+    if (!c->stops_when_settled)
+        return 0;
+    if (krc_field_check_is_blind(c->fields))
+        c->bytes_left -= (int64_t)krc_record_size(c->finder.record);
+    return krc_field_check_is_settled(c->fields);
 }
 
 static int examine_batch(void *arg, void *owner, krc_batch *batch,
@@ -93,7 +116,7 @@ static int examine_batch(void *arg, void *owner, krc_batch *batch,
     (void)owner;
     for (struct krc_record record; rc == 0 && krc_next(batch, &record) == 1;) {
         krc_finder_move(&c->finder, &place, &record);
-        rc = examine(c, error);
+        rc = c->examine(c, error);
     }
     c->has_decoder_failed = rc < 0;
     return rc == 0 && c->bytes_left < 0 ? KRC_SCAN_ENOUGH : rc;
@@ -148,15 +171,18 @@ static int list_logs(struct path_check *c, krc_error *error)
     return c->count > 0 ? krc_list_offsets(c->scan.handle, c->logs, c->count, error) : KRC_OK;
 }
 
-static int read_logs(struct path_check *c, bool are_newest, krc_error *error)
+enum log_part { FROM_RUN_START, NEWEST, ALL_OF_LOG };
+
+static int read_logs(struct path_check *c, enum log_part part, krc_error *error)
 {
     const krc_replay_options *o = c->options;
     krc_scan_clear(&c->scan);
     for (size_t i = 0; i < c->count; i += 2) {
         const struct krc_offset_query *start = &c->logs[i], *end = start + 1;
-        int64_t from = are_newest               ? end->offset - NEWEST_OFFSETS
-                       : o->partition_count > 0 ? o->partitions[i / 2].start
-                                                : 0;
+        int64_t from = part == NEWEST ? end->offset - NEWEST_OFFSETS
+                       : part == FROM_RUN_START && o->partition_count > 0
+                           ? o->partitions[i / 2].start
+                           : 0;
         from = krc_greatest(from, start->offset);
         if (start->offset >= 0 && from < end->offset)
             KRC_TRY(krc_scan_add(&c->scan, start->topic, start->partition, from, end->offset, NULL,
@@ -171,11 +197,12 @@ static int check_time_field(struct path_check *c, krc_error *error)
 {
     const struct krc_time_field *field = c->out->time_field;
     krc_finder_open(&c->finder, krc_time_field_paths(field), c->decoder);
+    c->examine = examine_directory;
     c->bytes_left = c->out->commit_interval;
-    int rc = read_logs(c, false, error);
+    int rc = read_logs(c, FROM_RUN_START, error);
     c->bytes_left = INT64_MAX;
     if (rc >= 0 && !c->times.has_time)
-        rc = read_logs(c, true, error);
+        rc = read_logs(c, NEWEST, error);
     krc_finder_close(&c->finder);
     return rc < 0 ? rc : krc_time_sample_check(&c->times, field, error);
 }
@@ -184,23 +211,60 @@ static int check_levels(struct path_check *c, krc_error *error)
 {
     KRC_AUTO(krc_level_sample_free) struct krc_level_sample sample = {.out = c->out};
     krc_finder_open(&c->finder, &c->out->partitioning->paths, c->decoder);
+    c->examine = examine_directory;
     c->levels = &sample;
     c->bytes_left = c->out->commit_interval;
-    int rc = read_logs(c, false, error);
+    int rc = read_logs(c, FROM_RUN_START, error);
     c->bytes_left = INT64_MAX;
     sample.is_after_first_commit = true;
     if (rc >= 0 && !krc_level_sample_has_paths(&sample))
-        rc = read_logs(c, true, error);
+        rc = read_logs(c, NEWEST, error);
     c->levels = NULL;
     krc_finder_close(&c->finder);
     return rc < 0 ? rc : krc_level_sample_check(&sample, error);
 }
 
+static bool begins_topic(const struct path_check *c, size_t i)
+{
+    return i == 0 || strcmp(c->logs[i].topic, c->logs[i - 2].topic) != 0;
+}
+
+/* The cheaper ways to prove a path come first. */
+static int sample_fields(struct path_check *c, krc_error *error)
+{
+    enum { FIRST_COMMIT_BYTES = 128 << 20 };
+    c->bytes_left = FIRST_COMMIT_BYTES;
+    c->stops_when_settled = false;
+    KRC_TRY(read_logs(c, NEWEST, error));
+    for (size_t i = 0; i < c->count; i += 2)
+        if (begins_topic(c, i))
+            KRC_TRY(krc_field_check_versions(c->fields, c->decoder, c->logs[i].topic, error));
+    c->stops_when_settled = true;
+    return krc_field_check_is_settled(c->fields) ? KRC_OK : read_logs(c, ALL_OF_LOG, error);
+}
+
+static int check_fields(struct path_check *c, struct krc_field_check given, krc_error *error)
+{
+    KRC_AUTO(krc_field_check_close) struct krc_field_check fields = given;
+    krc_finder_open(&c->finder, fields.paths, c->decoder);
+    c->examine = examine_fields;
+    c->fields = &fields;
+    int rc = sample_fields(c, error);
+    c->fields = NULL;
+    krc_finder_close(&c->finder);
+    return rc < 0 ? rc : krc_field_check_refuse(&fields, error);
+}
+
+static uint64_t all_of(const struct krc_paths *paths)
+{
+    return UINT64_MAX >> (KRC_PATHS_MAX - paths->count);
+}
+
 /* A condition may be about a rare field, so all records count. */
 static int look_for_paths(struct path_check *c, krc_error *error)
 {
-    KRC_TRY(read_logs(c, false, error));
-    return krc_selection_is_proven(c->selection) ? KRC_OK : read_logs(c, true, error);
+    KRC_TRY(read_logs(c, FROM_RUN_START, error));
+    return krc_selection_is_proven(c->selection) ? KRC_OK : read_logs(c, NEWEST, error);
 }
 
 /* The cheaper ways to settle a doubt come first.  Only the records know the schemas of envelopes, and
@@ -209,14 +273,14 @@ static int follow_doubts(struct path_check *c, krc_error *error)
 {
     struct krc_condition_check *texts = krc_selection_text_check(c->selection);
     for (size_t i = 0; i < c->count; i += 2)
-        if (i == 0 || strcmp(c->logs[i].topic, c->logs[i - 2].topic) != 0)
+        if (begins_topic(c, i))
             KRC_TRY(krc_condition_check_versions(texts, c->decoder, c->logs[i].topic, error));
     c->goal = JUDGE_TEXTS;
     if (texts->unsettled > 0)
-        KRC_TRY(read_logs(c, true, error));
+        KRC_TRY(read_logs(c, NEWEST, error));
     c->goal = SETTLE_DOUBTS;
     if (has_doubts(c))
-        KRC_TRY(read_logs(c, false, error));
+        KRC_TRY(read_logs(c, FROM_RUN_START, error));
     KRC_TRY(krc_condition_check_refuse(texts, error));
     return check_kinds(c, error);
 }
@@ -226,10 +290,11 @@ static int check_selection(struct path_check *c, const struct krc_field_finder *
                            krc_error *error)
 {
     krc_finder_open(&c->finder, krc_selection_paths(c->selection), c->decoder);
+    c->examine = examine_conditions;
     c->bytes_left = INT64_MAX;
     if (doubted != NULL)
         krc_finder_move(&c->finder, doubted->place, doubted->record);
-    int rc = doubted != NULL ? examine(c, error) : look_for_paths(c, error);
+    int rc = doubted != NULL ? examine_conditions(c, error) : look_for_paths(c, error);
     if (rc >= 0 && doubted == NULL && !krc_selection_is_proven(c->selection))
         rc = krc_selection_check(c->selection, error);
     if (rc >= 0)
@@ -241,7 +306,8 @@ static int check_selection(struct path_check *c, const struct krc_field_finder *
 static int open_check(struct path_check *c, const krc_config *source, krc_error *error)
 {
     static const struct krc_scan_ops ops = {.batch = examine_batch};
-    const struct krc_field_decoder_owner owner = {c->config, .note = ignore_note};
+    const struct krc_field_decoder_owner owner = {
+        c->config, ignore_note, .has_column_list = c->out != NULL && c->out->columns != NULL};
     c->scan = (struct krc_scan){.ops = &ops, .arg = c};
     KRC_TRY(krc_field_decoder_open(&c->decoder, &owner, error));
     KRC_TRY(krc_field_decoder_use_store(c->decoder, NULL, error));
@@ -265,36 +331,68 @@ static bool is_verdict_or_fatal(const struct path_check *c, int rc)
     return (rc == KRC_E_INVALID && c->count > 0) || rc == KRC_E_NOMEM || rc == KRC_E_INTERRUPTED;
 }
 
-static bool checks_time_field(const struct krc_output *out)
-{
-    return out->time_field != NULL && out->config->checks_filter_paths;
-}
+/* ---- Outputs --------------------------------------------------------------------------------- */
 
-static int check_output(struct path_check *c, krc_error *error)
+static int check_new_output(struct path_check *c, krc_error *error)
 {
-    KRC_TRY(open_check(c, c->config, error));
+    const struct krc_output *out = c->out;
     if (!krc_selection_is_proven(c->selection))
         KRC_TRY(check_selection(c, NULL, error));
-    if (krc_partitioning_data_paths(c->out->partitioning) != 0)
+    if (out->columns != NULL && out->config->checks_filter_paths)
+        KRC_TRY(check_fields(
+            c,
+            (struct krc_field_check){&out->columns->paths, all_of(&out->columns->paths),
+                                     out->columns, .needs_schemas = out->kind.format->has_columns},
+            error));
+    if (krc_partitioning_data_paths(out->partitioning) != 0)
         KRC_TRY(check_levels(c, error));
-    return checks_time_field(c->out) ? check_time_field(c, error) : KRC_OK;
+    return out->time_field != NULL && out->config->checks_filter_paths ? check_time_field(c, error)
+                                                                       : KRC_OK;
+}
+
+/* A follower outlasts a registry that is down, but must not begin with paths of --drop unchecked. */
+static int check_output(const struct krc_output *out, bool is_new, uint64_t drops, krc_error *error)
+{
+    KRC_AUTO(close_check) struct path_check c = {out->config, &out->options, .out = out};
+    krc_error why;
+    int rc = open_check(&c, out->config, &why);
+    if (rc >= 0 && drops != 0)
+        rc = check_fields(
+            &c, (struct krc_field_check){krc_drops_paths(out->drops), .expected = drops}, &why);
+    bool needs_decoder = !out->options.follow || rc < 0;
+    if (rc >= 0 && is_new)
+        rc = check_new_output(&c, &why);
+    bool matters = is_verdict_or_fatal(&c, rc) || (c.has_decoder_failed && needs_decoder);
+    return matters ? krc_return(rc, &why, error) : KRC_OK;
 }
 
 int krc_output_check_paths(const struct krc_output *out, krc_error *error)
 {
-    KRC_AUTO(close_check) struct path_check c = {out->config, &out->options, .out = out};
-    krc_error why;
+    bool checks_paths = out->config->checks_filter_paths;
+    uint64_t drops = checks_paths && out->drops != NULL ? all_of(krc_drops_paths(out->drops)) : 0;
     KRC_TRY(krc_selection_check_wording(out->selection, error));
-    if (!checks_time_field(out) && krc_selection_is_proven(out->selection) &&
-        krc_partitioning_data_paths(out->partitioning) == 0)
-        return KRC_OK;
-    int rc = check_output(&c, &why);
-    bool matters = is_verdict_or_fatal(&c, rc) || (c.has_decoder_failed && !out->options.follow);
-    return matters ? krc_return(rc, &why, error) : KRC_OK;
+    bool has_work = drops != 0 ||
+                    (checks_paths && (out->time_field != NULL || out->columns != NULL)) ||
+                    !krc_selection_is_proven(out->selection) ||
+                    krc_partitioning_data_paths(out->partitioning) != 0;
+    return has_work ? check_output(out, true, drops, error) : KRC_OK;
 }
 
+int krc_output_check_added_drops(const struct krc_output *out, const char *earlier,
+                                 krc_error *error)
+{
+    uint64_t added;
+    KRC_TRY(krc_drops_added(out->drops, earlier, &added, error));
+    return added != 0 && out->config->checks_filter_paths ? check_output(out, false, added, error)
+                                                          : KRC_OK;
+}
+
+/* ---- Consumers ------------------------------------------------------------------------------- */
+
+/* Checks the texts of conditions if `doubted` is set, and otherwise the paths of `drops`. */
 static int check_consumer(const krc *consumer, const krc_config *config,
-                          const struct krc_field_finder *doubted, krc_error *error)
+                          const struct krc_field_finder *doubted, const struct krc_paths *drops,
+                          krc_error *error)
 {
     KRC_AUTO_PTR(free) struct krc_replay_partition *partitions = NULL;
     krc_replay_options options = {0};
@@ -308,7 +406,10 @@ static int check_consumer(const krc *consumer, const krc_config *config,
     krc_error why;
     int rc = open_check(&c, consumer->config, &why);
     if (rc >= 0)
-        rc = check_selection(&c, doubted, &why);
+        rc = doubted != NULL
+                 ? check_selection(&c, doubted, &why)
+                 : check_fields(&c, (struct krc_field_check){drops, .expected = all_of(drops)},
+                                &why);
     return is_verdict_or_fatal(&c, rc) ? krc_return(rc, &why, error) : KRC_OK;
 }
 
@@ -321,7 +422,26 @@ int krc_check_texts_of_consumer(struct krc_selection *selection, struct krc_fiel
     KRC_TRY(krc_condition_check_record(texts, finder, error));
     if (texts->doubts == 0)
         return KRC_OK;
-    KRC_TRY(check_consumer(consumer, krc_selection_config(selection), finder, error));
+    KRC_TRY(check_consumer(consumer, krc_selection_config(selection), finder, NULL, error));
     krc_condition_check_close(texts);
     return KRC_OK;
+}
+
+/* Usually the first record has all the fields, and nothing else has to be read. */
+int krc_check_drops_of_consumer(const struct krc_drops *drops, struct krc_field_decoder *decoder,
+                                const struct krc_topic_partition *place,
+                                const struct krc_record *record, const krc *consumer,
+                                const krc_config *config, krc_error *error)
+{
+    const struct krc_paths *paths = krc_drops_paths(drops);
+    KRC_AUTO(krc_field_check_close)
+    struct krc_field_check first = {paths, .expected = all_of(paths)};
+    KRC_AUTO(krc_finder_close) struct krc_field_finder finder;
+    krc_finder_open(&finder, paths, decoder);
+    if (!config->checks_filter_paths)
+        return KRC_OK;
+    krc_finder_move(&finder, place, record);
+    KRC_TRY(krc_field_check_record(&first, &finder, false, error));
+    return krc_field_check_is_proven(&first) ? KRC_OK
+                                             : check_consumer(consumer, config, NULL, paths, error);
 }

@@ -5,6 +5,7 @@
 #define KRC_OUTPUT_PATH_CHECK_H
 
 #include "output/condition_check.h"
+#include "output/drops.h"
 #include "output/selection.h"
 
 /*
@@ -14,5 +15,12 @@
  */
 int krc_check_texts_of_consumer(struct krc_selection *selection, struct krc_field_finder *finder,
                                 const krc *consumer, krc_error *error) KRC_MUST_USE;
+
+/* Takes the first record of a consumer.  KRC_E_INVALID: neither a schema nor a record in its logs has a
+ * path of `drops`.  `config` has the types to decode. */
+int krc_check_drops_of_consumer(const struct krc_drops *drops, struct krc_field_decoder *decoder,
+                                const struct krc_topic_partition *place,
+                                const struct krc_record *record, const krc *consumer,
+                                const krc_config *config, krc_error *error) KRC_MUST_USE;
 
 #endif

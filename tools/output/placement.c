@@ -267,10 +267,14 @@ static int32_t period_of(const struct krc_partitioning *levels, enum krc_sorting
     return (int32_t)(levels->by == KRC_BY_DAY ? day : hour);
 }
 
-static int choose_periods(const struct krc_sink *sink, const struct krc_slice *slice,
-                          int32_t *periods, krc_error *error)
+int krc_choose_periods(const struct krc_sink *sink, const struct krc_slice *slice,
+                       int32_t periods[KRC_SLICE_RECORDS], krc_error *error)
 {
     const struct krc_output *out = sink->output;
+    if (out->partitioning == NULL || out->partitioning->by == KRC_BY_NO_TIME) {
+        memset(periods, 0, krc_slice_count(slice) * sizeof *periods);
+        return KRC_OK;
+    }
     bool is_repeated = sink->only_file != NULL;
     enum krc_sorting sorting = is_repeated ? sink->only_file->sorting : KRC_SORTING_CURRENT;
     int64_t times_ms[KRC_SLICE_RECORDS];
@@ -289,14 +293,11 @@ int krc_directories_choose(struct krc_directories *d, const struct krc_slice *sl
 {
     const struct krc_output *out = d->sink->output;
     const struct krc_partitioning *levels = out->partitioning;
-    if (levels != NULL && levels->by != KRC_BY_NO_TIME)
-        KRC_TRY(choose_periods(d->sink, slice, numbers, error));
-    else
-        memset(numbers, 0, krc_slice_count(slice) * sizeof *numbers);
     if (levels == NULL || levels->paths.count == 0)
         return KRC_OK;
     KRC_AUTO(krc_finder_close) struct krc_field_finder finder;
     krc_finder_open(&finder, &levels->paths, out->decoder);
+    finder.hides_dropped = true;
     for (const struct krc_record *r = slice->begin; r < slice->end; r++, numbers++) {
         krc_finder_move(&finder, d->sink->place, r);
         KRC_TRY(*numbers = place_record(d, &finder, *numbers, error));

@@ -40,7 +40,11 @@ int krc_directories_open(struct krc_directories *directories, struct krc_placeme
 /* Forgets the numbers, and frees all memory. */
 void krc_directories_clear(struct krc_directories *directories);
 
-/* Sets the number of the directory of each record. */
+/* Sets the period of each record, or 0 if there are no levels of time. */
+int krc_choose_periods(const struct krc_sink *sink, const struct krc_slice *slice,
+                       int32_t periods[KRC_SLICE_RECORDS], krc_error *error) KRC_MUST_USE;
+
+/* Replaces the period of each record by the number of its directory. */
 int krc_directories_choose(struct krc_directories *directories, const struct krc_slice *slice,
                            int32_t numbers[KRC_SLICE_RECORDS], krc_error *error) KRC_MUST_USE;
 

@@ -29,6 +29,8 @@ struct krc_text {
     struct krc_decoded decoded;
     krc *handle;
     struct krc_selection *selection; /* NULL: none */
+    struct krc_drops *drops;         /* NULL: none */
+    bool has_checked_drops;
     struct krc_csv_columns columns;
     struct krc_paths own_paths; /* of the columns, unless the selection has paths */
     struct krc_field_finder finder;
@@ -53,6 +55,7 @@ void krc_text_free(krc_text *text)
     krc_finder_close(&text->finder);
     krc_paths_free(&text->own_paths);
     krc_selection_free(text->selection);
+    krc_drops_free(text->drops);
     free(text);
 }
 
@@ -147,13 +150,18 @@ int krc_text_begin(krc_text *text, krc *handle, const char *columns, krc_error *
     KRC_TRY(krc_field_decoder_use_store(text->decoder, handle->store, error));
     KRC_TRY(krc_selection_new(&text->selection, &owner, text->decoder, error));
     KRC_TRY(krc_selection_check_wording(text->selection, error));
+    KRC_TRY(krc_drops_new(&text->drops, &owner, text->decoder, error));
     struct krc_paths *paths = krc_selection_paths(text->selection);
     krc_finder_open(&text->finder, paths, text->decoder);
     if (columns != NULL) {
         text->finder.paths = paths = paths != NULL ? paths : &text->own_paths;
         KRC_TRY(krc_csv_columns_begin(&text->columns, paths, columns, &text->bytes, error));
     }
+    for (int i = 0; i < text->columns.count; i++)
+        KRC_TRY(krc_drops_refuse_use(text->drops, &paths->list[text->columns.paths[i]], "--columns",
+                                     error));
     return (text->decoder != NULL ? KRC_TEXT_DECODES : 0) |
+           (text->drops != NULL ? KRC_TEXT_DROPS : 0) |
            (text->selection != NULL ? KRC_TEXT_SELECTS : 0);
 }
 
@@ -172,6 +180,7 @@ void krc_text_report(const krc_text *text)
     const struct krc_sightings *sightings = &text->columns.sightings;
     krc_error why;
     krc_field_decoder_report(text->decoder);
+    krc_drops_report(text->drops);
     if (text->selection != NULL && !krc_selection_mistakes_keys(text->selection) &&
         krc_selection_check(text->selection, &why) < 0)
         krc_note_kind(text->handle, kind, "", why.message);
@@ -183,8 +192,9 @@ void krc_text_report(const krc_text *text)
 }
 
 static void move_finder(krc_text *text, const struct krc_batch_info *batch,
-                        const struct krc_record *record)
+                        const struct krc_record *record, bool hides_dropped)
 {
+    text->finder.hides_dropped = hides_dropped;
     text->place.topic = batch->topic;
     text->place.partition = batch->partition;
     krc_finder_move(&text->finder, &text->place, record);
@@ -196,7 +206,7 @@ __attribute__((noinline)) static int select_by_fields(krc_text *text,
                                                       krc_error *error)
 {
     struct krc_selection *selection = text->selection;
-    move_finder(text, batch, record);
+    move_finder(text, batch, record, false);
     if (krc_selection_paths(selection) == NULL)
         return 1;
     KRC_TRY(krc_check_texts_of_consumer(selection, &text->finder, text->handle, error));
@@ -216,12 +226,35 @@ int krc_text_select(krc_text *text, const struct krc_batch_info *batch,
                : may_be_selected;
 }
 
+/* The few records of a nightly job may be all that retention has left, so it is not refused. */
+int krc_text_check_drops(krc_text *text, const struct krc_batch_info *batch,
+                         const struct krc_record *record, krc_error *error)
+{
+    const struct krc_topic_partition place = {.topic = batch->topic, .partition = batch->partition};
+    if (text->has_checked_drops)
+        return KRC_OK;
+    text->has_checked_drops = true;
+    int rc = krc_check_drops_of_consumer(text->drops, text->decoder, &place, record, text->handle,
+                                         text->handle->config, error);
+    if (rc != KRC_E_INVALID || !has_continued(text->handle))
+        return rc;
+    krc_note_kind(text->handle, KRC_KIND_REMARK, "", error->message);
+    return KRC_OK;
+}
+
+int krc_text_drop(krc_text *text, const struct krc_batch_info *batch, struct krc_record *record,
+                  krc_error *error)
+{
+    const struct krc_topic_partition place = {.topic = batch->topic, .partition = batch->partition};
+    return krc_drops_apply(text->drops, &place, record, 1, &text->decoded.kept, error);
+}
+
 int krc_text_find_columns(krc_text *text, const struct krc_batch_info *batch,
                           const struct krc_record *record, bool is_just_selected, krc_error *error)
 {
     char note[sizeof text->finder.why[0] + 100];
-    if (!is_just_selected)
-        move_finder(text, batch, record);
+    if (!is_just_selected || text->drops != NULL)
+        move_finder(text, batch, record, true);
     for (int i = 0; i < text->columns.count; i++)
         KRC_TRY(krc_finder_read(&text->finder, text->columns.paths[i], error));
     if (text->finder.unreadable == NULL || text->has_unreadable_cell)
@@ -236,6 +269,8 @@ int krc_text_decode(krc_text *text, const struct krc_batch_info *batch, struct k
                     krc_error *error)
 {
     struct krc_topic_partition place = {.topic = batch->topic, .partition = batch->partition};
+    if (text->decoder == NULL)
+        return KRC_OK;
     KRC_TRY(krc_decode_to_json(text->decoder, &place, record, &text->decoded, error));
     record->key = text->decoded.key.plain;
     record->value = text->decoded.value.plain;

@@ -37,12 +37,12 @@ int krc_text_add_csv(krc_text *text, const struct krc_batch_info *batch,
                      const struct krc_record *record, const char *time,
                      krc_error *error) KRC_MUST_USE;
 
-enum { KRC_TEXT_DECODES = 1, KRC_TEXT_SELECTS = 2 };
+enum { KRC_TEXT_DECODES = 1, KRC_TEXT_SELECTS = 2, KRC_TEXT_DROPS = 4 };
 
 /*
- * Lets a text select and decode records, as the handle's properties say, and returns which of those it
- * has to do.  It uses the handle's offset store, so do not combine it with krc_commit_async.  With
- * `columns`, it adds their header, and its rows of CSV have those paths.
+ * Lets a text select records, drop their fields and decode them, as the handle's properties say, and
+ * returns which of those it has to do.  It uses the handle's offset store, so do not combine it with
+ * krc_commit_async.  With `columns`, it adds their header, and its rows of CSV have those paths.
  */
 int krc_text_begin(krc_text *text, krc *handle, const char *columns, krc_error *error) KRC_MUST_USE;
 
@@ -53,6 +53,14 @@ void krc_text_report(const krc_text *text);
  * the filter is mistaken. */
 int krc_text_select(krc_text *text, const struct krc_batch_info *batch,
                     const struct krc_record *record, krc_error *error) KRC_MUST_USE;
+
+/* Call it with each record that is read.  KRC_E_INVALID: a path of --drop is probably misspelt. */
+int krc_text_check_drops(krc_text *text, const struct krc_batch_info *batch,
+                         const struct krc_record *record, krc_error *error) KRC_MUST_USE;
+
+/* Removes the dropped fields from a record, before anything of it is printed. */
+int krc_text_drop(krc_text *text, const struct krc_batch_info *batch, struct krc_record *record,
+                  krc_error *error) KRC_MUST_USE;
 
 /* Finds the columns for the next row of CSV.  If the record has just been selected, it is not searched
  * again. */

@@ -34,6 +34,8 @@ struct output_option {
     /* Returns 1 if a run's value may replace the stored one, which is "none" for an option that was
      * not set, and otherwise 0.  NULL: the value never changes. */
     int (*may_replace)(const char *now, const char *then, krc_error *error);
+    /* May still refuse such a replacement, by what the source contains.  It may be NULL. */
+    int (*check_change)(const struct krc_output *out, const char *then, krc_error *error);
     /* Returns the value as it is stored.  NULL: it is stored as it was given. */
     const char *(*spell)(const struct krc_output *out);
 };
@@ -41,6 +43,11 @@ struct output_option {
 static const char *spell_levels(const struct krc_output *out)
 {
     return out->partitioning != NULL ? out->partitioning->text : "none";
+}
+
+static const char *spell_columns(const struct krc_output *out)
+{
+    return out->columns != NULL ? krc_built(&out->columns->text) : "";
 }
 
 /* A property's texts begin with its name. */
@@ -157,10 +164,9 @@ static int list_setting(struct setting_list *list, const struct krc_output *out,
         if (!is_repeated_in(option, setting.name))
             continue;
         KRC_TRY(list_option(list, out, option, error));
-        struct krc_bytes value = value_of_option(option, out->config);
         if (is_option_set(option, out->config))
-            KRC_TRY(krc_arena_format(list->arena, &setting.value, error, "%s%s%.*s", setting.value,
-                                     option->mark, (int)value.len, (const char *)value.data));
+            KRC_TRY(krc_arena_format(list->arena, &setting.value, error, "%s%s%s", setting.value,
+                                     option->mark, list->all[list->count - 1].value));
     }
     list->all[list->count++] = setting;
     return KRC_OK;
@@ -329,8 +335,11 @@ static int compare(struct krc_output *out, const struct setting *now,
         return lacks_mark ? plan_change(out, now, error) : KRC_OK;
     if (now->option != NULL) {
         int may_replace = KRC_OPTIONAL(now->option->may_replace, now->value, then, error);
-        if (may_replace != 0)
-            return may_replace < 0 ? may_replace : plan_change(out, now, error);
+        KRC_TRY(may_replace);
+        if (may_replace) {
+            KRC_TRY(KRC_OPTIONAL(now->option->check_change, out, then, error));
+            return plan_change(out, now, error);
+        }
     }
     if (strcmp(now->name, "decode") == 0 && krc_differ_only_in_schemas(then, now->value))
         return change_schema(out, now, then, error);

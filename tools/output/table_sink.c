@@ -122,8 +122,11 @@ static int keep_row(struct krc_sink *sink, struct waiting_row *row,
     return KRC_OK;
 }
 
-static void set_decoded(struct krc_bytes *json_and_error, const struct krc_decoded_field *field)
+static void set_decoded(struct krc_bytes *bytes, struct krc_bytes *json_and_error,
+                        const struct krc_decoded_field *field)
 {
+    if (field->outcome == KRC_UNDECODABLE) /* --drop may have withheld them */
+        *bytes = field->plain;
     if (field->outcome != KRC_NOT_DECODED)
         json_and_error[field->outcome == KRC_UNDECODABLE] =
             (struct krc_bytes){field->text.data, field->text.len};
@@ -136,13 +139,14 @@ static int write_rows(struct krc_sink *sink, struct krc_item *item, krc_error *e
     struct krc_record record;
     int rc;
     while ((rc = krc_sink_next_record(sink, item, &record, error)) == 1) {
+        KRC_TRY(krc_sink_drop_fields(sink, &record, 1, error));
         headers->len = 0;
         KRC_TRY(krc_json_headers(headers, &record, false, error));
         struct krc_bytes cells[CELLS] = {record.key, record.value, {headers->data, headers->len}};
         if (decoder != NULL) {
             KRC_TRY(krc_decode_to_json(decoder, sink->place, &record, sink->decoded, error));
-            set_decoded(&cells[KEY_JSON], &sink->decoded->key);
-            set_decoded(&cells[VALUE_JSON], &sink->decoded->value);
+            set_decoded(&cells[KEY], &cells[KEY_JSON], &sink->decoded->key);
+            set_decoded(&cells[VALUE], &cells[VALUE_JSON], &sink->decoded->value);
         }
         struct waiting_row row = {record.offset, record.timestamp_ms, record.leader_epoch,
                                   .timestamp_type =

@@ -11,6 +11,7 @@
 #include "output/journal/layouts.h"
 #include "output/decode/json_shape.h"
 #include "output/layout_notes.h"
+#include "output/schema/use.h"
 
 enum { RENEW_MS = 60 * 60 * 1000, LAYOUT_ATTEMPTS_MAX = 1000, RECORDS_PER_STRAY = 100 };
 enum { STRAYS_MAX = 1000 }; /* for which it pays to read ahead */
@@ -143,7 +144,8 @@ static int each_earlier_layout(struct layout_draft *d, krc_file_layout_fn *each,
 
 static struct krc_layout empty_layout(const struct krc_output *out)
 {
-    return (struct krc_layout){out->decoder, .is_portable = out->config->portable_columns};
+    return (struct krc_layout){out->decoder, out->config->portable_columns,
+                               .listed = out->columns != NULL ? &out->columns->paths : NULL};
 }
 
 static int add_earlier_layout(void *draft, struct krc_checksum id, const char *text,
@@ -171,8 +173,10 @@ static int compare_earlier_layout(void *draft, struct krc_checksum id, const cha
         id.value != krc_columns_id(krc_built(&d->text)).value)
         d->news.change = KRC_JOINED_BY_NAME;
     if (text != NULL && (rc = krc_layout_add_text(&earlier, text, error)) >= 0 &&
-        (rc = krc_layout_finish(&earlier, error)) >= 0)
+        (rc = krc_layout_finish(&earlier, error)) >= 0) {
+        krc_layout_mark_use(&earlier);
         krc_layout_news_add(&d->news, &earlier, &d->layout);
+    }
     krc_layout_free(&earlier);
     return rc;
 }
@@ -299,6 +303,7 @@ static int agree_on_layout(struct layout_draft *d, krc_error *error)
     KRC_TRY(add_requested(d, KRC_RECORD_VALUE, error)); /* first: its reading ahead serves both */
     KRC_TRY(add_requested(d, KRC_RECORD_KEY, error));
     KRC_TRY(krc_layout_finish(&d->layout, error));
+    krc_layout_mark_use(&d->layout);
     KRC_TRY(krc_layout_print(&d->layout, &d->text, error));
     KRC_TRY(each_earlier_layout(d, compare_earlier_layout, error));
     int rc = is_stored_text(d, &d->text) ? 1 : store_next_layout(d, error);

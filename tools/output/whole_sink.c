@@ -173,10 +173,15 @@ static bool is_of_only_file(const struct krc_sink *sink, int32_t directory)
     return strcmp(file.name, sink->only_file->name) == 0;
 }
 
-static int write_by_directory(struct krc_sink *sink, const struct krc_slice *all, krc_error *error)
+/* A dropped field may choose a record's period, but nothing after that sees it. */
+static int write_by_directory(struct krc_sink *sink, struct krc_record *records, size_t count,
+                              enum krc_timestamp_type type, krc_error *error)
 {
     struct krc_whole_files *w = sink->whole;
+    const struct krc_slice *all = &(struct krc_slice){records, records + count, type};
     int32_t numbers[KRC_SLICE_RECORDS];
+    KRC_TRY(krc_choose_periods(sink, all, numbers, error));
+    KRC_TRY(krc_sink_drop_fields(sink, records, count, error));
     KRC_TRY(krc_directories_choose(&w->directories, all, numbers, error));
     for (struct krc_slice part = *all; part.begin < all->end; part.begin = part.end) {
         const struct krc_record *r = part.begin;
@@ -212,7 +217,7 @@ static int write_item(struct krc_sink *sink, struct krc_item *item, krc_error *e
                 KRC_TRY(krc_census_add_record(sink->whole->census, out->decoder, sink->place,
                                               &records[n], error));
         KRC_TRY(rc);
-        KRC_TRY(write_by_directory(sink, &(struct krc_slice){records, records + n, type}, error));
+        KRC_TRY(write_by_directory(sink, records, n, type, error));
     }
     return is_previewed ? KRC_OK : try_direct(sink, error);
 }

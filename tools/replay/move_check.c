@@ -225,6 +225,8 @@ static int open_move_readers(struct move_check *c, krc_config *config, krc_error
     KRC_TRY(krc_config_set(config, "auto.offset.reset", "none", error));
     KRC_TRY(krc_open(&c->cluster, config, error));
 
+    if (c->manifest->settings.has_dropped_fields) /* its records differ from the cluster's */
+        return KRC_OK;
     krc_use_archives();
     KRC_TRY(krc_config_set(config, "bootstrap.servers", "", error));
     KRC_TRY(krc_config_set(config, "log.dirs", "", error));

@@ -316,6 +316,7 @@ static void lock_store(void *run, bool locked)
 static int open_decoder(struct krc_replay_run *run, krc_error *error)
 {
     struct krc_field_decoder_owner owner = {run->config, krc_run_note_kind, lock_store, .arg = run};
+    owner.has_column_list = *krc_config_text(run->config, "replay.columns") != '\0';
     KRC_TRY(krc_field_decoder_open(&run->decoder, &owner, error));
     if (run->decoder != NULL && !run->kind.format->decodes)
         return krc_fail(error, KRC_E_INVALID,

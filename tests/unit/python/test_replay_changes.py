@@ -63,7 +63,7 @@ def test_a_member_continues_with_a_new_schema(tmp_path):
             return result.account.delivered
 
         brokers.tell("create t 1")
-        with pytest.raises(krc.errors.IncompleteError, match="fields that get no columns"):
+        with pytest.raises(krc.errors.IncompleteError, match="gets no column"):
             replay("a")
         with pytest.raises(krc.errors.MismatchError, match="replay.new.schema"):
             replay("a", "b")

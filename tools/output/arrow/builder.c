@@ -19,9 +19,11 @@ struct krc_arrow {
     struct krc_store *store; /* of schemas; NULL: none */
     struct krc_field_decoder *decoder;
     struct krc_selection *selection;
+    struct krc_drops *drops;
+    struct krc_buffer kept; /* the room for krc_drops_apply */
     struct krc_field_finder finder;
     const krc *consumer; /* during krc_arrow_fill; otherwise NULL */
-    bool has_checked_paths;
+    bool has_checked_paths, has_checked_drops;
     struct krc_census census[2];
     char **topics; /* that were previewed, sorted */
     size_t topic_count;
@@ -39,6 +41,7 @@ static int open_builder(krc_arrow *a, const krc_config *config, krc_error *error
     KRC_TRY(krc_field_decoder_open(&a->decoder, &owner, error));
     KRC_TRY(krc_selection_new(&a->selection, &owner, a->decoder, error));
     KRC_TRY(krc_selection_check_wording(a->selection, error));
+    KRC_TRY(krc_drops_new(&a->drops, &owner, a->decoder, error));
     krc_finder_open(&a->finder, krc_selection_paths(a->selection), a->decoder);
     a->rows.layout = (struct krc_layout){a->decoder, .is_portable = config->portable_columns};
     a->rows.is_dense = true;
@@ -66,6 +69,7 @@ void krc_arrow_report(krc_arrow *a)
 {
     krc_error why;
     krc_field_decoder_report(a->decoder);
+    krc_drops_report(a->drops);
     if (a->has_checked_paths || a->selection == NULL ||
         (krc_selection_check(a->selection, &why) >= 0 &&
          krc_condition_check_refuse(krc_selection_text_check(a->selection), &why) >= 0))
@@ -88,6 +92,8 @@ void krc_arrow_free(krc_arrow *a)
     krc_store_close(a->store);
     krc_finder_close(&a->finder);
     krc_selection_free(a->selection);
+    krc_drops_free(a->drops);
+    krc_buffer_free(&a->kept);
     krc_config_free(a->config);
     free(a);
 }
@@ -206,9 +212,16 @@ static int take_slice(krc_arrow *a, const struct krc_batch_info *info, struct kr
                       size_t count, krc_error *error)
 {
     struct krc_topic_partition place = {.topic = info->topic, .partition = info->partition};
+    if (a->drops != NULL && a->consumer != NULL && count > 0 && !a->has_checked_drops) {
+        a->has_checked_drops = true;
+        KRC_TRY(krc_check_drops_of_consumer(a->drops, a->decoder, &place, records, a->consumer,
+                                            a->config, error));
+    }
     if (a->finder.paths != NULL)
         KRC_TRY(select_by_fields(a, &place, records, &count, error));
     struct krc_slice slice = {records, records + count, info->timestamp_type};
+    if (a->rows.columns != NULL && a->drops != NULL)
+        KRC_TRY(krc_drops_apply(a->drops, &place, records, count, &a->kept, error));
     if (a->rows.columns != NULL)
         return count > 0 ? krc_rows_add(&a->rows, &place, &slice, error) : KRC_OK;
     for (size_t i = 0; i < count; i++)
@@ -298,11 +311,18 @@ static bool is_full(const struct krc_column *row)
     return size_in_arrow(row, row[1].rows) >= ARRAY_BYTES;
 }
 
+static bool is_unapplied(const krc *consumer, const char *property, const void *applied_by)
+{
+    return applied_by == NULL && *krc_config_text(consumer->config, property) != '\0';
+}
+
 /* A builder with a filter may read a consumer that has one, but the application still may not. */
 static int poll_for_builder(const krc_arrow *a, krc *consumer, int timeout_ms, krc_batch **batch)
 {
     bool has_filter = consumer->has_unapplied_filter;
-    consumer->has_unapplied_filter = has_filter && a->selection == NULL;
+    consumer->has_unapplied_filter =
+        has_filter && (is_unapplied(consumer, "record.filter", a->selection) ||
+                       is_unapplied(consumer, "record.drop", a->drops));
     int rc = krc_poll(consumer, timeout_ms, batch);
     consumer->has_unapplied_filter = has_filter;
     return rc;

@@ -10,7 +10,7 @@ static size_t span_of(const struct krc_type *type)
 {
     size_t span = type->kind == KRC_TYPE_MAP ? 2 : 1;
     for (const struct krc_type *member = type->first; member != NULL; member = member->next)
-        span += span_of(member);
+        span += member->use != KRC_UNUSED ? span_of(member) : 0;
     return span;
 }
 
@@ -36,7 +36,8 @@ static struct krc_column *lay_out(struct krc_column *c, const struct krc_type *t
         next = lay_out(next, type->first, "element", c, is_portable);
     else
         for (const struct krc_type *field = type->first; field != NULL; field = field->next)
-            next = lay_out(next, field, field->name, c, is_portable);
+            next =
+                field->use != KRC_UNUSED ? lay_out(next, field, field->name, c, is_portable) : next;
     c->span = (size_t)(next - c);
     KRC_EACH_MEMBER (member, c)
         c->members++;
@@ -159,6 +160,36 @@ bool krc_column_skip_to(struct krc_column *c, size_t slot)
         return false;
     c->gaps[c->gap_count++] = (struct krc_gap){(uint32_t)c->slots, (uint32_t)slot};
     return true;
+}
+
+void krc_column_fill_slots(struct krc_column *c, size_t slot, size_t count)
+{
+    if (count > 0 && (slot == c->slots || krc_column_skip_to(c, slot)))
+        c->slots = slot + count;
+}
+
+void krc_column_append_values(struct krc_column *to, const struct krc_column *from)
+{
+    const struct krc_column *member;
+    bool is_record = to->type.kind == KRC_TYPE_RECORD;
+    size_t first = is_record ? to->values : to->items; /* the slot of the members' first value */
+    while (!is_record && to->values + from->values > to->capacity)
+        if (!krc_column_grow(to))
+            return;
+    if (!is_record && from->values > 0)
+        memcpy(to->numbers + to->values, from->numbers, from->values * sizeof *to->numbers);
+    to->has_failed |=
+        krc_buffer_append(&to->bytes, krc_column_data(from), krc_column_bytes(from), NULL) < 0;
+    to->values += from->values;
+    to->items += from->items;
+    KRC_EACH_MEMBER (member, from) {
+        struct krc_column *own = to + (member - from);
+        size_t slot = 0;
+        krc_column_append_values(own, member);
+        for (size_t i = 0; i < member->gap_count; slot = member->gaps[i++].to)
+            krc_column_fill_slots(own, first + slot, member->gaps[i].from - slot);
+        krc_column_fill_slots(own, first + slot, member->slots - slot);
+    }
 }
 
 /* Repeats the `size` bytes before `end`. */

@@ -45,8 +45,8 @@ struct krc_column {
 };
 
 /*
- * Creates the columns of a RECORD; the record itself is the first column.  They refer to the type's
- * names.  NULL: no memory.
+ * Creates the columns of a RECORD, without its unused members; the record itself is the first column.
+ * They refer to the type's names.  NULL: no memory.
  */
 struct krc_column *krc_columns_new(const struct krc_type *row, bool is_portable);
 void krc_columns_free(struct krc_column *row);
@@ -153,6 +153,11 @@ static inline size_t krc_put_item(struct krc_column *list)
     list->numbers[list->values - 1]++;
     return list->items++;
 }
+
+/* Appends all values of an expanded column of the same type.  The caller then says which slots they are
+ * in, with krc_column_fill_slots. */
+void krc_column_append_values(struct krc_column *to, const struct krc_column *from);
+void krc_column_fill_slots(struct krc_column *column, size_t slot, size_t count);
 
 /* These fill `count` slots, at least one.  All but the first of a run are only `copies`, so expand the
  * column before anything else is added, and before it is read. */

@@ -61,7 +61,8 @@ static bool plan_field(struct destination record, struct krc_column *const *colu
         variant = krc_find_variant(record.type, own.index, field);
     struct krc_column *copy = NULL;
     if (variant.member != NULL && holding == KRC_HOLDS_NONE) {
-        copy = krc_gets_copies(own.member, field) ? columns[own.index] : NULL;
+        bool has_copies = own.member->use != KRC_UNUSED && krc_gets_copies(own.member, field);
+        copy = has_copies ? columns[own.index] : NULL;
         own = variant;
     }
     if (!plan_member((struct destination){record.arena, own.member, columns[own.index]}, field,
@@ -84,12 +85,16 @@ static bool plan_members(struct destination to, const struct krc_type *fields,
 {
     bool is_record = to.type->kind == KRC_TYPE_RECORD;
     struct krc_field_match *matches = is_record ? krc_match_fields(to.type, fields) : NULL;
-    struct krc_column **columns = malloc((to.column->members + 1) * sizeof(struct krc_column *));
-    struct krc_column **end = columns, *member;
+    struct krc_column **columns =
+        malloc((krc_count_types(to.type->first) + 1) * sizeof(struct krc_column *));
+    struct krc_column **end = columns, *next = to.column + 1;
+    const struct krc_type *member;
     bool ok = columns != NULL && (matches != NULL || !is_record);
-    if (ok)
-        KRC_EACH_MEMBER (member, to.column)
-            *end++ = member;
+    if (ok && is_record)
+        KRC_EACH_TYPE (member, to.type) {
+            *end++ = member->use != KRC_UNUSED ? next : to.column;
+            next += member->use != KRC_UNUSED ? next->span : 0;
+        }
     for (size_t i = 0; ok && fields != NULL; fields = fields->next, i++) {
         struct krc_field_match match = is_record ? matches[i] : (struct krc_field_match){0};
         if (fields->is_branch && krc_holds_branch(to.type, fields))
@@ -176,8 +181,9 @@ static bool plan_plain(struct destination to, const struct krc_type *from, struc
 
 static bool plan_route(struct destination to, const struct krc_type *from, struct krc_route *route)
 {
-    if (to.type->kind == KRC_TYPE_JSON) {
-        *route = route_to(to.column, KRC_ROUTE_JSON);
+    if (to.type->use == KRC_UNUSED || to.type->kind == KRC_TYPE_JSON) {
+        *route =
+            route_to(to.column, to.type->use == KRC_UNUSED ? KRC_ROUTE_UNUSED : KRC_ROUTE_JSON);
         return true;
     }
     if (krc_is_union(from)) {
@@ -197,7 +203,7 @@ static bool plan_schema(struct destination to, const struct krc_writer_schema *s
     struct krc_type from = {0};
     schema->describe(schema->self, &types, &from);
     bool ok = !types.has_failed, is_record = to.type->kind == KRC_TYPE_RECORD;
-    made->lacks_schema = is_record && schema->self == &krc_any_json;
+    made->lacks_schema = is_record && to.type->use != KRC_UNUSED && schema->self == &krc_any_json;
     if (is_record && to.type->record != NULL && krc_is_other_record(to.type, &from))
         made->other_record = from.record != NULL ? from.record : "";
     else if (ok)

@@ -12,6 +12,7 @@
 enum krc_route_kind {
     /* The field has no column.  The route's `column` is the record that lacks the field. */
     KRC_ROUTE_NOWHERE,
+    KRC_ROUTE_UNUSED, /* as NOWHERE, because nobody wants the field */
     KRC_ROUTE_UNFIT,
     KRC_ROUTE_JSON,
     KRC_ROUTE_SCALAR,

@@ -11,23 +11,8 @@
 #include "base/timestamp_type.h"
 #include "output/columns/scalar.h"
 #include "output/schema/holding.h"
+#include "output/schema/use.h"
 #include "util/utf8_check.h"
-
-/* A column of keys is followed by that of values, as in enum krc_record_field. */
-enum {
-    AT_TOPIC,
-    AT_PARTITION,
-    AT_OFFSET,
-    AT_TIMESTAMP,
-    AT_TIMESTAMP_TYPE,
-    AT_LEADER_EPOCH,
-    AT_FIELDS,
-    AT_HEADERS = AT_FIELDS + 2,
-    AT_BYTES,
-    AT_ERRORS = AT_BYTES + 2,
-    AT_SCHEMA_IDS = AT_ERRORS + 2,
-    AT_TIMESTAMP_RAW = AT_SCHEMA_IDS + 2,
-};
 
 static const struct krc_type row_types[KRC_ROW_COLUMNS] = {
     {"topic", KRC_TYPE_STRING, .is_required = true},
@@ -55,9 +40,9 @@ static size_t order_columns(const struct krc_layout *layout, int order[KRC_ROW_C
     size_t count = 0;
     for (int round = 0; round < 2; round++)
         for (int at = 0; at < KRC_ROW_COLUMNS; at++) {
-            bool is_early = !layout->is_portable || at < AT_FIELDS || at >= AT_SCHEMA_IDS;
-            bool exists = at == AT_TIMESTAMP_RAW ? layout->is_portable
-                                                 : at < AT_BYTES || layout->decoder != NULL;
+            bool is_early = !layout->is_portable || at < KRC_AT_FIELDS || at >= KRC_AT_SCHEMA_IDS;
+            bool exists = at == KRC_AT_TIMESTAMP_RAW ? layout->is_portable
+                                                     : at < KRC_AT_BYTES || layout->decoder != NULL;
             if (exists && is_early == (round == 0))
                 order[count++] = at;
         }
@@ -74,12 +59,19 @@ int krc_rows_open(struct krc_rows *r, krc_error *error)
     };
     struct krc_type types[KRC_ROW_COLUMNS], row = {"record", KRC_TYPE_RECORD, .first = types};
     KRC_TRY(krc_layout_finish(&r->layout, error));
+    krc_layout_mark_use(&r->layout);
     memcpy(types, row_types, sizeof types);
-    types[AT_HEADERS].first = header;
+    types[KRC_AT_HEADERS].first = header;
     KRC_KEY_AND_VALUE (which) {
-        types[AT_FIELDS + which] = r->layout.sides[which].type;
-        types[AT_FIELDS + which].name = row_types[AT_FIELDS + which].name;
+        const struct krc_type *type = &r->layout.sides[which].type;
+        types[KRC_AT_FIELDS + which] =
+            type->use != KRC_UNUSED ? *type : (struct krc_type){.kind = KRC_TYPE_NOTHING};
+        types[KRC_AT_FIELDS + which].name = row_types[KRC_AT_FIELDS + which].name;
     }
+    for (struct krc_type *type = types; type < types + KRC_ROW_COLUMNS; type++)
+        while (krc_partitioning_find(r->directories, type->name) != NULL)
+            KRC_TRY(krc_arena_format(&r->layout.sides->types.arena, &type->name, error, "record_%s",
+                                     type->name));
     int order[KRC_ROW_COLUMNS];
     size_t count = order_columns(&r->layout, order);
     for (size_t i = 1; i < count; i++)
@@ -91,7 +83,7 @@ int krc_rows_open(struct krc_rows *r, krc_error *error)
         r->at[order[i++]] = column;
     KRC_KEY_AND_VALUE (which)
         r->routes[which] = (struct krc_column_routes){&r->layout.sides[which].type,
-                                                      .column = r->at[AT_FIELDS + which]};
+                                                      .column = r->at[KRC_AT_FIELDS + which]};
     return KRC_OK;
 }
 
@@ -155,8 +147,9 @@ struct field_to_put {
 static inline int shred_field(struct krc_rows *r, const struct field_to_put *f, krc_error *error)
 {
     enum { CELLS_MAX = 1 << 28 }; /* readers need memory for each null */
-    krc_shredder_begin(&r->shredder, &r->routes[f->which], r->at[AT_FIELDS + f->which]->rows + f->i,
-                       f->bytes.len, r->is_dense ? krc_decoded_max(f->bytes.len) : CELLS_MAX);
+    krc_shredder_begin(&r->shredder, &r->routes[f->which],
+                       r->at[KRC_AT_FIELDS + f->which]->rows + f->i, f->bytes.len,
+                       r->is_dense ? krc_decoded_max(f->bytes.len) : CELLS_MAX);
     return krc_decode_field(r->layout.decoder, f->which, f->place, f->record, &r->shredder.visitor,
                             &r->field, error);
 }
@@ -164,7 +157,7 @@ static inline int shred_field(struct krc_rows *r, const struct field_to_put *f, 
 /* That a value does not fit may show only in the middle of a list, so it is decoded again. */
 static int shred_into_variants(struct krc_rows *r, const struct field_to_put *f, krc_error *error)
 {
-    struct krc_column *column = r->at[AT_FIELDS + f->which];
+    struct krc_column *column = r->at[KRC_AT_FIELDS + f->which];
     int rc = KRC_OK;
     while (rc >= 0 && r->shredder.wanted != NULL && r->field.outcome == KRC_DECODED) {
         krc_column_truncate(column, column->rows + f->i);
@@ -182,19 +175,30 @@ static void keep_hole(struct krc_rows *r, const struct field_to_put *f, struct k
     int code = is_of_schema ? KRC_E_CORRUPT : KRC_E_MISMATCH;
     if (!r->is_strict || r->hole.code == code || r->hole.code == KRC_E_CORRUPT)
         return;
-    int rc =
-        krc_fail(&r->hole, code, "%s-%d: cannot put the %s at offset %lld in a table: %.*s",
-                 f->place->topic, (int)f->place->partition, row_types[AT_FIELDS + f->which].name,
-                 (long long)f->record->offset, (int)why.len, (const char *)why.data);
+    int rc = krc_fail(&r->hole, code, "%s-%d: cannot put the %s at offset %lld in a table: %.*s",
+                      f->place->topic, (int)f->place->partition,
+                      row_types[KRC_AT_FIELDS + f->which].name, (long long)f->record->offset,
+                      (int)why.len, (const char *)why.data);
     krc_error_at(&r->hole, f->place->topic, f->place->partition, f->record->offset, -1);
     (void)krc_error_set_kind(is_of_schema ? KRC_KIND_UNUSABLE_SCHEMA : KRC_KIND_NULL_ROWS, rc,
                              &r->hole);
 }
 
+static void keep_undeclared_hole(struct krc_rows *r, const struct field_to_put *f)
+{
+    char why[300];
+    snprintf(why, sizeof why,
+             "it has fields that get no columns%s%.100s; use a schema file that declares them, or "
+             "remove them with record.drop",
+             r->field.undeclared != NULL ? ", such as " : "",
+             r->field.undeclared != NULL ? r->field.undeclared : "");
+    keep_hole(r, f, krc_bytes_of(why));
+}
+
 /* Explains why the key or value is null, or has null fields. */
 static void put_error(struct krc_rows *r, const struct field_to_put *f, struct krc_bytes why)
 {
-    struct krc_column *errors = r->at[AT_ERRORS + f->which];
+    struct krc_column *errors = r->at[KRC_AT_ERRORS + f->which];
     put_text(errors, errors->rows + f->i, why);
     keep_hole(r, f, why);
 }
@@ -223,7 +227,7 @@ static bool has_any_member(const struct krc_column *record)
 static bool judge_unschemed(struct krc_rows *r, const struct field_to_put *f)
 {
     static const char foreign[] = "the record has no schema, and no field of the columns";
-    struct krc_column *column = r->at[AT_FIELDS + f->which];
+    struct krc_column *column = r->at[KRC_AT_FIELDS + f->which];
     if (column->slots <= column->rows + f->i) /* it is JSON's null */
         return false;
     if (r->shredder.null_fields > 0 || has_any_member(column)) {
@@ -237,6 +241,20 @@ static bool judge_unschemed(struct krc_rows *r, const struct field_to_put *f)
     return true;
 }
 
+/* A field that no schema declares is lost if it is wanted, and the bytes are not written. */
+static void judge_partial(struct krc_rows *r, enum krc_record_field which)
+{
+    const struct krc_shredder *s = &r->shredder;
+    struct krc_decoded_field *field = &r->field;
+    if (r->layout.listed != NULL) {
+        field->is_partial = s->misses_field;
+        field->drops_fields = s->misses_field && (field->drops_fields || r->loses_bytes[which]);
+    }
+    if (s->misses_field &&
+        krc_has_prefix(krc_built(&s->first_undeclared), row_types[KRC_AT_FIELDS + which].name))
+        field->undeclared = krc_built(&s->first_undeclared);
+}
+
 static int put_decoded(struct krc_rows *r, const struct field_to_put *f, krc_error *error)
 {
     struct krc_column **at = r->at + f->which;
@@ -244,27 +262,28 @@ static int put_decoded(struct krc_rows *r, const struct field_to_put *f, krc_err
     const struct krc_shredder *s = &r->shredder;
     int rc = shred_field(r, f, error);
     KRC_TRY(s->wanted != NULL && rc >= 0 ? shred_into_variants(r, f, error) : rc);
+    if (field->is_partial)
+        judge_partial(r, f->which);
     if (field->outcome == KRC_UNDECODABLE || field->is_partial)
         krc_field_decoder_count_faults(r->layout.decoder, f->which, f->place, f->record, field,
                                        true);
     if (field->schema_id != -1)
-        krc_put_same_number(at[AT_SCHEMA_IDS], at[AT_SCHEMA_IDS]->rows + f->i, field->schema_id, 1);
+        krc_put_same_number(at[KRC_AT_SCHEMA_IDS], at[KRC_AT_SCHEMA_IDS]->rows + f->i,
+                            field->schema_id, 1);
     if (field->outcome == KRC_UNDECODABLE) {
-        krc_column_truncate(at[AT_FIELDS], at[AT_FIELDS]->rows + f->i);
+        r->undecodable[f->which] |= UINT64_C(1) << f->i;
+        krc_column_truncate(at[KRC_AT_FIELDS], at[KRC_AT_FIELDS]->rows + f->i);
         put_error(r, f, (struct krc_bytes){field->text.data, field->text.len});
     } else {
         bool is_guessed = r->routes[f->which].lacks_schema && judge_unschemed(r, f);
         if (s->null_fields > 0)
             put_faults(r, f);
         else if (field->drops_fields)
-            keep_hole(
-                r, f,
-                krc_bytes_of(
-                    "it has fields that get no columns; use a schema file that declares them"));
+            keep_undeclared_hole(r, f);
         else if (!is_guessed && !field->is_partial && !s->is_truncated)
             return KRC_OK;
     }
-    krc_put_bytes(at[AT_BYTES], at[AT_BYTES]->rows + f->i, f->bytes);
+    put_nullable(at[KRC_AT_BYTES], at[KRC_AT_BYTES]->rows + f->i, field->plain);
     return KRC_OK;
 }
 
@@ -272,8 +291,12 @@ static int put_all_fields(struct krc_rows *r, enum krc_record_field which,
                           const struct krc_topic_partition *place, struct krc_slice slice,
                           krc_error *error)
 {
-    struct krc_column *column = r->at[AT_FIELDS + which];
+    struct krc_column *column = r->at[KRC_AT_FIELDS + which];
     const struct krc_record *record = slice.begin;
+    static_assert(KRC_SLICE_RECORDS <= 64);
+    r->undecodable[which] = 0;
+    if (r->is_left_out[which])
+        return KRC_OK;
     if (!krc_field_decoder_decodes(r->layout.decoder, which, NULL)) {
         for (size_t slot = column->rows; record < slice.end; record++, slot++)
             put_nullable(column, slot, which == KRC_RECORD_KEY ? record->key : record->value);
@@ -325,17 +348,17 @@ static void keep_raw_timestamp(struct krc_rows *r, const char *type, size_t i, i
 {
     char text[64];
     if (r->layout.is_portable) {
-        krc_put_number(r->at[AT_TIMESTAMP_RAW], r->at[AT_TIMESTAMP_RAW]->rows + i, ms);
+        krc_put_number(r->at[KRC_AT_TIMESTAMP_RAW], r->at[KRC_AT_TIMESTAMP_RAW]->rows + i, ms);
         return;
     }
     snprintf(text, sizeof text, "%s:%lld", type, (long long)ms);
-    fill_timestamp_types(r->at[AT_TIMESTAMP_TYPE], type, i);
-    fill_timestamp_types(r->at[AT_TIMESTAMP_TYPE], text, i + 1);
+    fill_timestamp_types(r->at[KRC_AT_TIMESTAMP_TYPE], type, i);
+    fill_timestamp_types(r->at[KRC_AT_TIMESTAMP_TYPE], text, i + 1);
 }
 
 static void put_offsets_and_times(struct krc_rows *r, struct krc_slice slice)
 {
-    struct krc_column *offsets = r->at[AT_OFFSET], *times = r->at[AT_TIMESTAMP];
+    struct krc_column *offsets = r->at[KRC_AT_OFFSET], *times = r->at[KRC_AT_TIMESTAMP];
     const char *type = krc_timestamp_type_name(slice.timestamp_type);
     size_t count = krc_slice_count(&slice);
     int64_t ticks_per_ms = times->type.scale == 6 ? 1000 : 1;
@@ -347,7 +370,7 @@ static void put_offsets_and_times(struct krc_rows *r, struct krc_slice slice)
         else if (ms != -1)
             krc_put_number(times, times->rows + i, ms * ticks_per_ms);
     }
-    fill_timestamp_types(r->at[AT_TIMESTAMP_TYPE], type, count);
+    fill_timestamp_types(r->at[KRC_AT_TIMESTAMP_TYPE], type, count);
 }
 
 int krc_rows_add(struct krc_rows *r, const struct krc_topic_partition *place,
@@ -355,10 +378,13 @@ int krc_rows_add(struct krc_rows *r, const struct krc_topic_partition *place,
 {
     struct krc_column *column;
     size_t count = krc_slice_count(slice);
-    krc_put_same_bytes(r->at[AT_TOPIC], r->at[AT_TOPIC]->rows, krc_bytes_of(place->topic), count);
-    krc_put_same_number(r->at[AT_PARTITION], r->at[AT_PARTITION]->rows, place->partition, count);
-    put_epochs(r->at[AT_LEADER_EPOCH], *slice);
-    put_all_headers(r->at[AT_HEADERS], *slice);
+    krc_put_same_bytes(r->at[KRC_AT_TOPIC], r->at[KRC_AT_TOPIC]->rows, krc_bytes_of(place->topic),
+                       count);
+    krc_put_same_number(r->at[KRC_AT_PARTITION], r->at[KRC_AT_PARTITION]->rows, place->partition,
+                        count);
+    put_epochs(r->at[KRC_AT_LEADER_EPOCH], *slice);
+    if (!r->is_left_out[KRC_PATH_HEADERS])
+        put_all_headers(r->at[KRC_AT_HEADERS], *slice);
     put_offsets_and_times(r, *slice);
     KRC_KEY_AND_VALUE (which)
         KRC_TRY(put_all_fields(r, which, place, *slice, error));

@@ -5,11 +5,13 @@
  */
 #include "output/columns/shredder.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "base/utf8.h"
 #include "output/columns/scalar.h"
+#include "output/schema/match.h"
 #include "util/utf8_check.h"
 
 #define UNFIT "the data does not fit the type of the column"
@@ -269,6 +271,10 @@ static int put_routed(struct krc_shredder *s, size_t slot, const struct krc_valu
                       krc_error *error)
 {
     const struct krc_route *route = s->top->target;
+    if (route->kind == KRC_ROUTE_UNUSED) {
+        s->whole.leaf = NULL;
+        return take_whole(&s->visitor, value, error);
+    }
     struct krc_column *c = route->enters_union ? route->column->parent : route->column;
     if (route->kind != KRC_ROUTE_NOWHERE && c->slots > slot) {
         krc_column_truncate(c, slot); /* of JSON's members with one name, the last counts */
@@ -369,7 +375,7 @@ static int shred_fields(struct krc_visitor *visitor, const struct krc_value *val
     size_t slot = s->top->slot;
     s->top->next += count;
     for (const struct krc_value *value = values; value < values + count; value++, route++) {
-        if (append_plain(s, route, slot, value))
+        if (append_plain(s, route, slot, value) || route->kind == KRC_ROUTE_UNUSED)
             continue;
         s->top->target = route;
         KRC_TRY(put_routed(s, slot, value, error));
@@ -389,6 +395,63 @@ static const struct krc_json_shape *shape_of_document(const struct krc_visitor *
     return is_typed(visitor) ? next->shape : NULL;
 }
 
+/* ---- Fields that no schema declares ---------------------------------------------------------- */
+
+/* A message shows the path in quotes of the shell, and a producer has chosen the name. */
+static void build_step(struct krc_strbuf *path, struct krc_bytes name)
+{
+    bool is_plain = name.len > 0;
+    for (size_t i = 0; i < name.len; i++)
+        is_plain &= isalnum(name.data[i]) || name.data[i] == '_' || name.data[i] == '-' ||
+                    name.data[i] >= 0x80;
+    krc_build(path, is_plain ? "." : "[\"");
+    for (const uint8_t *c = name.data; c < name.data + name.len; c++)
+        krc_build(path, *c < ' ' || strchr("\"\\'", *c) != NULL ? "\\u%04x" : "%c", *c);
+    krc_build(path, "%s", is_plain ? "" : "\"]");
+}
+
+static void build_path(struct krc_strbuf *path, const struct krc_column *c)
+{
+    if (c->parent->parent == NULL) {
+        krc_build(path, "%s", c->type.name);
+        return;
+    }
+    build_path(path, c->parent);
+    if (c->parent->type.kind != KRC_TYPE_RECORD)
+        krc_build(path, c->parent->type.kind == KRC_TYPE_LIST ? "[]" : ".KEY");
+    else if (!c->type.is_branch)
+        build_step(path, krc_bytes_of(krc_field_name_of(&c->type)));
+}
+
+static bool has_whole_record(const struct krc_column *column)
+{
+    for (const struct krc_column *c = column; c < column + column->span; c++)
+        if (c->type.kind == KRC_TYPE_RECORD && c->type.use == KRC_ALL_USED)
+            return true;
+    return column->type.kind == KRC_TYPE_JSON;
+}
+
+/* Such a field is missing only from a record whose members are all wanted. */
+static void note_undeclared(struct krc_visitor *visitor, struct krc_bytes name)
+{
+    struct krc_shredder *s = (struct krc_shredder *)visitor;
+    if (name.data == NULL) {
+        s->misses_field =
+            has_whole_record(s->routes->column) || s->routes->type->use == KRC_ALL_USED;
+        return;
+    }
+    const struct krc_column *record =
+        s->top->route != NULL ? s->top->route->column : s->routes->column;
+    bool is_wanted = s->whole.depth > 0 ? s->whole.leaf != NULL : record->type.use == KRC_ALL_USED;
+    if (is_wanted && s->first_undeclared.buffer.len == 0 && s->whole.depth == 0) {
+        build_path(&s->first_undeclared, record);
+        build_step(&s->first_undeclared, name);
+    }
+    s->misses_field |= is_wanted;
+}
+
+/* ---- The visitor ----------------------------------------------------------------------------- */
+
 static int take_writer_schema(struct krc_visitor *visitor, const struct krc_writer_schema *schema,
                               krc_error *error)
 {
@@ -403,11 +466,11 @@ void krc_shredder_begin(struct krc_shredder *s, struct krc_column_routes *routes
                         size_t len, size_t cells)
 {
     s->visitor = (struct krc_visitor){
-        shred,       is_typed, take_writer_schema, .counts_fields = true, shape_of_document,
-        shred_fields};
+        shred,        is_typed,       take_writer_schema, .counts_fields = true, shape_of_document,
+        shred_fields, note_undeclared};
     s->faults[0] = '\0';
     s->null_fields = s->unnamed_fields = 0;
-    s->is_truncated = false;
+    s->is_truncated = s->misses_field = false;
     s->routes = routes;
     s->top = s->frames;
     s->top->slot = slot;
@@ -446,4 +509,5 @@ void krc_shredder_leave_detours(struct krc_shredder *s)
 void krc_shredder_free(struct krc_shredder *s)
 {
     krc_buffer_free(&s->scratch);
+    krc_strbuf_free(&s->first_undeclared);
 }

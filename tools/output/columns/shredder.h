@@ -5,6 +5,7 @@
 #ifndef KRC_OUTPUT_COLUMNS_SHREDDER_H
 #define KRC_OUTPUT_COLUMNS_SHREDDER_H
 
+#include "base/strbuf.h"
 #include "output/columns/route.h"
 #include "output/decode/decoder.h"
 #include "output/decode/json_printer.h"
@@ -20,6 +21,10 @@ struct krc_shredder {
     struct krc_detour *wanted;
     /* The columns lack some digits of the last value, or a repeated member of it. */
     bool is_truncated;
+    /* The last value has a field that is wanted, but that its schema does not declare. */
+    bool misses_field;
+    /* The path of the first such field of all values, or an empty text.  Protobuf gives none. */
+    struct krc_strbuf first_undeclared;
 
     /* private */
     struct krc_column_routes *routes;

@@ -163,31 +163,17 @@ decode_member(struct krc_decoding *d, const struct krc_avro_type *type, int dept
         krc_decode_avro(d, type, depth);
 }
 
-static uint64_t take_block_count(struct krc_decoding *d)
-{
-    int64_t count = krc_decoding_take_varlong(d);
-    if (count >= 0)
-        return (uint64_t)count;
-    (void)krc_decoding_take_varlong(d);
-    return -(uint64_t)count;
-}
-
 static void decode_blocks(struct krc_decoding *d, const struct krc_avro_type *type, int depth)
 {
     bool is_map = type->kind == KRC_AVRO_MAP;
     is_map ? KRC_VISIT(d, MAP) : KRC_VISIT(d, LIST);
-    for (uint64_t left = 0; krc_decoding_ok(d) && (left > 0 || (left = take_block_count(d)) > 0);
-         left--) {
+    for (uint64_t left = 0;
+         krc_decoding_ok(d) && (left > 0 || (left = krc_avro_take_block_count(d)) > 0); left--) {
         if (is_map)
             KRC_VISIT(d, FIELD, .bytes = take_bytes(d));
         krc_decode_avro(d, type->items, depth);
     }
     is_map ? KRC_VISIT(d, END_MAP) : KRC_VISIT(d, END_LIST);
-}
-
-static struct krc_bytes name_of_member(const struct krc_avro_member *member)
-{
-    return (struct krc_bytes){(const uint8_t *)member->name, member->name_len};
 }
 
 /* Whether the byte is a whole varint, from 0 to `most`. */
@@ -249,7 +235,7 @@ static void decode_fields(struct krc_decoding *d, const struct krc_avro_member *
         if (room >= RUN_MIN && (i += decode_run(d, fields + i, room)) == count)
             break;
         if (i != fields[i].index || !d->visitor->counts_fields)
-            KRC_VISIT(d, FIELD, .scale = fields[i].index, .bytes = name_of_member(&fields[i]));
+            KRC_VISIT(d, FIELD, .scale = fields[i].index, .bytes = krc_avro_name_of(&fields[i]));
         decode_member(d, fields[i].type, depth);
     }
     KRC_VISIT(d, END_RECORD);
@@ -289,7 +275,7 @@ static void decode_choice(struct krc_decoding *d, const struct krc_avro_type *ty
     if (type->kind == KRC_AVRO_ENUM) {
         d->visitor->hints.string_kind = KRC_STRING_SYMBOL;
         d->visitor->hints.symbol_number = (int32_t)i;
-        KRC_VISIT(d, STRING, .bytes = name_of_member(member));
+        KRC_VISIT(d, STRING, .bytes = krc_avro_name_of(member));
     } else if (member->type->kind == KRC_AVRO_NULL || !krc_avro_is_ambiguous(type) ||
                is_like_fastavro(d)) {
         decode_member(d, member->type, depth);

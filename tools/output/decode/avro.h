@@ -14,6 +14,21 @@ static inline bool krc_avro_is_ambiguous(const struct krc_avro_type *type)
                                type->members[1].type->kind != KRC_AVRO_NULL);
 }
 
+static inline struct krc_bytes krc_avro_name_of(const struct krc_avro_member *member)
+{
+    return (struct krc_bytes){(const uint8_t *)member->name, member->name_len};
+}
+
+/* Reads the head of a block of an array or a map, and returns its number of items. */
+static inline uint64_t krc_avro_take_block_count(struct krc_decoding *d)
+{
+    int64_t count = krc_decoding_take_varlong(d);
+    if (count >= 0)
+        return (uint64_t)count;
+    (void)krc_decoding_take_varlong(d);
+    return -(uint64_t)count;
+}
+
 /* Decodes a value, which is nested in `depth` other values. */
 void krc_decode_avro(struct krc_decoding *d, const struct krc_avro_type *type, int depth);
 

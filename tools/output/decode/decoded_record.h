@@ -9,6 +9,7 @@
 /* Starts zeroed, and is reused for the records of one thread. */
 struct krc_decoded {
     struct krc_decoded_field key, value;
+    struct krc_buffer kept; /* the room for krc_drops_apply */
 };
 
 /* As krc_decode_field.  A decoded field has its JSON in `text`, and as plain text in `plain`. */
@@ -20,6 +21,7 @@ static inline void krc_decoded_free(struct krc_decoded *decoded)
 {
     krc_buffer_free(&decoded->key.text);
     krc_buffer_free(&decoded->value.text);
+    krc_buffer_free(&decoded->kept);
 }
 
 #endif

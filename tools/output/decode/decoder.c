@@ -304,6 +304,18 @@ struct krc_writer_ids *krc_field_decoder_writer_ids(struct krc_field_decoder *d,
 
 /* ---- Records ------------------------------------------------------------------------------- */
 
+/* If the data only says why it was withheld, the task fails for that reason. */
+static inline bool is_withheld(struct krc_decode_task *t)
+{
+    const struct krc_bytes in = {t->d.in.p, krc_left(&t->d.in)};
+    const size_t mark = strlen(KRC_WITHHELD_MARK);
+    if (t->rule->drops == NULL || !krc_has_withheld_mark(in))
+        return false;
+    t->d.rc = krc_fail(t->d.error, KRC_E_CORRUPT, "%.*s", (int)(in.len - mark),
+                       (const char *)in.data + mark);
+    return true;
+}
+
 int krc_decode_field(struct krc_field_decoder *d, enum krc_record_field which,
                      const struct krc_topic_partition *place, const struct krc_record *record,
                      struct krc_visitor *visitor, struct krc_decoded_field *field, krc_error *error)
@@ -312,6 +324,7 @@ int krc_decode_field(struct krc_field_decoder *d, enum krc_record_field which,
     struct krc_bytes in = which == KRC_RECORD_KEY ? record->key : record->value;
     field->outcome = KRC_NOT_DECODED;
     field->is_partial = field->drops_fields = field->has_other_writer = false;
+    field->undeclared = NULL;
     field->plain = in;
     field->schema_id = -1;
     field->schema_guid = NULL;
@@ -326,7 +339,11 @@ int krc_decode_field(struct krc_field_decoder *d, enum krc_record_field which,
         record,
         place->topic,
         .frame.id = -1};
-    rule->row->decode(&t);
+    field->is_reported = is_withheld(&t);
+    if (rule->drops == NULL)
+        rule->row->decode(&t);
+    else if (!field->is_reported)
+        krc_rule_decode_kept(&t);
     int rc = krc_decoding_end(&t.d);
     field->is_text = rule->is_text;
     field->schema_id = t.frame.id;
@@ -339,6 +356,8 @@ int krc_decode_field(struct krc_field_decoder *d, enum krc_record_field which,
     if (rc == KRC_OK)
         return KRC_OK;
     suggest_framing(&t, rc);
+    if (rule->drops != NULL)
+        field->plain = (struct krc_bytes){};
     if (rc == KRC_E_CORRUPT) {
         field->text.len = 0;
         return krc_buffer_append(&field->text, error->message, strlen(error->message), error);
@@ -369,26 +388,78 @@ bool krc_is_searched_decoded(const struct krc_field_decoder *d, enum krc_record_
     return d != NULL && krc_rule_has_fields(which == KRC_RECORD_KEY ? &d->key : &d->value);
 }
 
+/* For reading a key or value without a visitor. */
+static inline struct krc_decode_task begin_reading_field(struct krc_field_decoder *d,
+                                                         enum krc_record_field which,
+                                                         const struct krc_topic_partition *place,
+                                                         const struct krc_record *record,
+                                                         krc_error *error)
+{
+    struct krc_bytes in = which == KRC_RECORD_KEY ? record->key : record->value;
+    return (struct krc_decode_task){
+        {krc_cursor(in.data, in.len), NULL, krc_decoded_max(in.len), KRC_OK, error},
+        which == KRC_RECORD_KEY ? &d->key : &d->value,
+        d,
+        record,
+        place->topic,
+        .frame.id = -1};
+}
+
+static inline int end_reading_field(struct krc_decode_task *t,
+                                    const struct krc_topic_partition *place)
+{
+    int rc = krc_decoding_end(&t->d);
+    end_task(t);
+    if (rc < 0)
+        suggest_framing(t, rc);
+    if (rc < 0 && rc != KRC_E_CORRUPT)
+        explain(t->d.error, t->rule, place, t->record);
+    return rc;
+}
+
 int krc_search_field(struct krc_field_decoder *d, enum krc_record_field which,
                      const struct krc_topic_partition *place, const struct krc_record *record,
                      struct krc_field_search *search, krc_error *error)
 {
-    struct krc_bytes in = which == KRC_RECORD_KEY ? record->key : record->value;
-    struct krc_decode_task t = {
-        {krc_cursor(in.data, in.len), NULL, krc_decoded_max(in.len), KRC_OK, error},
-        .decoder = d,
-        record,
-        place->topic,
-        .frame.id = -1};
-    t.rule = which == KRC_RECORD_KEY ? &d->key : &d->value;
-    krc_rule_search(&t, search);
-    int rc = krc_decoding_end(&t.d);
-    end_task(&t);
-    if (rc < 0)
-        suggest_framing(&t, rc);
-    if (rc < 0 && rc != KRC_E_CORRUPT)
-        explain(error, t.rule, place, record);
-    return rc;
+    struct krc_decode_task t = begin_reading_field(d, which, place, record, error);
+    if (!search->hides_dropped || !is_withheld(&t))
+        krc_rule_search(&t, search);
+    return end_reading_field(&t, place);
+}
+
+/* ---- Dropped fields ------------------------------------------------------------------------ */
+
+bool krc_field_decoder_use_drops(struct krc_field_decoder *d, enum krc_record_field which,
+                                 const struct krc_drop_paths *paths)
+{
+    struct krc_decode_rule *rule = which == KRC_RECORD_KEY ? &d->key : &d->value;
+    rule->drops = paths;
+    return krc_rule_has_named_fields(rule);
+}
+
+const struct krc_drop_paths *krc_field_decoder_drops(const struct krc_field_decoder *d,
+                                                     enum krc_record_field which)
+{
+    return d != NULL ? (which == KRC_RECORD_KEY ? &d->key : &d->value)->drops : NULL;
+}
+
+bool krc_field_decoder_has_columns(const struct krc_field_decoder *d, enum krc_record_field which,
+                                   bool *opens_envelopes)
+{
+    const struct krc_decode_type *row =
+        d != NULL ? (which == KRC_RECORD_KEY ? &d->key : &d->value)->row : NULL;
+    *opens_envelopes =
+        row != NULL && row->schema == KRC_SCHEMA_IN_REGISTRY && row->format == KRC_SCHEMA_JSON;
+    return row != NULL && row->schema != KRC_NO_SCHEMA;
+}
+
+int krc_drop_fields(struct krc_field_decoder *d, enum krc_record_field which,
+                    const struct krc_topic_partition *place, const struct krc_record *record,
+                    struct krc_dropping *dropping, krc_error *error)
+{
+    struct krc_decode_task t = begin_reading_field(d, which, place, record, error);
+    krc_rule_drop(&t, dropping);
+    return end_reading_field(&t, place);
 }
 
 /* ---- For krc_decoder ----------------------------------------------------------------------- */

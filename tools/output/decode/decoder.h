@@ -117,7 +117,7 @@ struct krc_decoded_field {
     enum { KRC_NOT_DECODED /* it is null, or has no type */, KRC_DECODED, KRC_UNDECODABLE } outcome;
     /* For KRC_UNDECODABLE, the reason.  Otherwise the buffer is emptied for the visitor to use. */
     struct krc_buffer text;
-    /* The bytes of the key or value. */
+    /* The bytes of the key or value.  They are NULL if it is undecodable, and has dropped fields. */
     struct krc_bytes plain;
     /* The field is decoded as "string" or "uuid". */
     bool is_text;
@@ -126,6 +126,9 @@ struct krc_decoded_field {
      * schema declares, and a column keeps its bytes. */
     bool drops_fields;
     bool has_other_writer; /* UNDECODABLE, because avro:FILE does not accept its schema id */
+    bool is_reported;      /* UNDECODABLE, as krc_drop_fields has already found */
+    /* If it is partial, the visitor's owner may set this to the path of a missing field. */
+    const char *undeclared;
     /* The schema id that the record names, or -1 if it has no id. */
     int64_t schema_id;
     const uint8_t *schema_guid; /* 16 bytes in the record; NULL: none */
@@ -151,7 +154,37 @@ int krc_search_field(struct krc_field_decoder *decoder, enum krc_record_field wh
                      const struct krc_topic_partition *place, const struct krc_record *record,
                      struct krc_field_search *search, krc_error *error) KRC_MUST_USE;
 
+/* ---- Dropped fields --------------------------------------------------------------------------- */
+
+/*
+ * Says that the keys or values which will be decoded have passed krc_drop_fields.  Searches still take
+ * any record, unless they hide dropped fields.  Returns false if the type has no fields with names.
+ */
+struct krc_drop_paths;
+bool krc_field_decoder_use_drops(struct krc_field_decoder *decoder, enum krc_record_field which,
+                                 const struct krc_drop_paths *paths);
+
+/* Returns those paths, or NULL.  `decoder` may be NULL, also in the next function. */
+const struct krc_drop_paths *krc_field_decoder_drops(const struct krc_field_decoder *decoder,
+                                                     enum krc_record_field which);
+
+/* Returns whether the fields of the keys or values get columns from a schema, and whether that may be the
+ * schema in Connect's envelope. */
+bool krc_field_decoder_has_columns(const struct krc_field_decoder *decoder,
+                                   enum krc_record_field which, bool *opens_envelopes);
+
+/* Writes a key or value that is not null without its dropped fields.  Errors are as in krc_search_field. */
+struct krc_dropping;
+int krc_drop_fields(struct krc_field_decoder *decoder, enum krc_record_field which,
+                    const struct krc_topic_partition *place, const struct krc_record *record,
+                    struct krc_dropping *dropping, krc_error *error) KRC_MUST_USE;
+
 /* ---- What is missing in the result: output/decode/faults.c ------------------------------------ */
+
+/* Leaves the report of undecodable keys or values to `unreadable`, unless another one has it already. */
+struct krc_unreadable;
+void krc_field_decoder_report_to(struct krc_field_decoder *decoder, enum krc_record_field which,
+                                 struct krc_unreadable *unreadable);
 
 /* Counts and reports a key or value that is undecodable or partial.  Call it once for each one that is
  * written. */

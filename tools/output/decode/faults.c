@@ -9,6 +9,7 @@
 #include "base/metrics/stats.h"
 #include "output/decode/decoder.h"
 #include "output/decode/rules.h"
+#include "output/decode/unreadable.h"
 
 enum { EXAMPLES_MAX = 3 };
 
@@ -38,14 +39,20 @@ static void count_in_metric(const struct krc_field_decoder *d,
     krc_stats_count(d->owner.config->stats, place->topic, place->partition, stat, (int64_t)more);
 }
 
+static const char *if_listed(const struct krc_field_decoder *d)
+{
+    return d->owner.has_column_list ? ", if --columns names them" : "";
+}
+
 static void report_null_rows(const struct krc_field_decoder *d, const char *topic, const char *part,
                              const char *name)
 {
-    char text[320];
+    char text[360];
     snprintf(text, sizeof text,
              "some rows have null in place of %stheir %s: %s_bytes has the data, and %s_error says "
-             "why%s",
-             part, name, name, name, d->owner.null_advice != NULL ? d->owner.null_advice : "");
+             "why%s%s",
+             part, name, name, name, if_listed(d),
+             d->owner.null_advice != NULL ? d->owner.null_advice : "");
     d->owner.note(d->owner.arg, KRC_KIND_NULL_ROWS, topic, text);
 }
 
@@ -67,8 +74,36 @@ static void count_undecodable(struct krc_field_decoder *d, enum krc_record_field
         report_null_rows(d, place->topic, "", rule->name);
 }
 
+/* Someone may have left the field out of the schema to keep it out of the result. */
+static void report_undeclared(const struct krc_field_decoder *d, const struct krc_decode_rule *rule,
+                              enum krc_kind kind, const struct krc_topic_partition *place,
+                              int64_t offset, const char *path)
+{
+    const char *advice = kind == KRC_KIND_REMARK
+                             ? ""
+                             : "; to give it a column, use a schema that declares it (with "
+                               "--new-schema, to continue an output)";
+    krc_error text;
+    if (path == NULL)
+        (void)krc_fail(&text, KRC_E_CORRUPT,
+                       "the %s at offset %lld of partition %d has a field that gets no column, "
+                       "because its schema does not declare it, but %s_bytes keeps it%s%s; --drop "
+                       "can keep a declared field out",
+                       rule->name, (long long)offset, (int)place->partition, rule->name,
+                       d->owner.has_column_list ? " if --columns names that" : "", advice);
+    else
+        (void)krc_fail(
+            &text, KRC_E_CORRUPT,
+            "the field %.100s, first at offset %lld of partition %d, gets no column, but "
+            "%s_bytes keeps it%s; to keep it out, add --drop '%.100s'%s",
+            path, (long long)offset, (int)place->partition, rule->name,
+            d->owner.has_column_list ? " if --columns names that" : "", path, advice);
+    d->owner.note(d->owner.arg, kind, place->topic, text.message);
+}
+
 static void count_dropped(struct krc_field_decoder *d, enum krc_record_field which,
-                          const struct krc_topic_partition *place, int64_t offset, bool has_columns)
+                          const struct krc_topic_partition *place, int64_t offset,
+                          const struct krc_decoded_field *field, bool has_columns)
 {
     struct krc_decode_rule *rule = rule_of(d, which);
     char text[256];
@@ -76,12 +111,24 @@ static void count_dropped(struct krc_field_decoder *d, enum krc_record_field whi
     count_in_metric(d, place, KRC_STAT_WRONG_VALUES, 1);
     if (!is_first_fault(d, which, place->topic, DROPPED_FIELDS))
         return;
-    snprintf(text, sizeof text,
-             "the %s at offset %lld of partition %d has fields that %s: use a schema file that "
-             "declares them; to continue an output with it, add --new-schema",
-             rule->name, (long long)offset, (int)place->partition,
-             has_columns ? "get no columns" : "are not in its schema, so they are not decoded");
+    if (has_columns) {
+        report_undeclared(d, rule, KRC_KIND_FIELDS_DROPPED, place, offset, field->undeclared);
+        return;
+    }
+    snprintf(
+        text, sizeof text,
+        "the %s at offset %lld of partition %d has fields that are not in its schema, so they "
+        "are not decoded: use a schema file that declares them; to continue an output with it, "
+        "add --new-schema",
+        rule->name, (long long)offset, (int)place->partition);
     d->owner.note(d->owner.arg, KRC_KIND_FIELDS_DROPPED, place->topic, text);
+}
+
+void krc_field_decoder_report_to(struct krc_field_decoder *d, enum krc_record_field which,
+                                 struct krc_unreadable *unreadable)
+{
+    if (d != NULL && rule_of(d, which)->unreadable == NULL)
+        rule_of(d, which)->unreadable = unreadable;
 }
 
 void krc_field_decoder_count_faults(struct krc_field_decoder *d, enum krc_record_field which,
@@ -89,14 +136,20 @@ void krc_field_decoder_count_faults(struct krc_field_decoder *d, enum krc_record
                                     const struct krc_record *record,
                                     const struct krc_decoded_field *field, bool has_columns)
 {
-    if (field->is_partial && !field->drops_fields)
-        rule_of(d, which)->extended++;
-    else if (d->is_quiet)
+    struct krc_decode_rule *rule = rule_of(d, which);
+    if (field->is_partial && !field->drops_fields) {
+        if (rule->extended++ == 0 && field->undeclared != NULL)
+            report_undeclared(d, rule, KRC_KIND_REMARK, place, record->offset, field->undeclared);
+    } else if (d->is_quiet || field->is_reported) {
         return;
-    else if (field->drops_fields)
-        count_dropped(d, which, place, record->offset, has_columns);
-    else
+    } else if (field->drops_fields) {
+        count_dropped(d, which, place, record->offset, field, has_columns);
+    } else if (rule->unreadable != NULL) {
+        krc_unreadable_add(rule->unreadable, which, place, record->offset,
+                           (struct krc_bytes){field->text.data, field->text.len});
+    } else {
         count_undecodable(d, which, place, record->offset, &field->text, has_columns);
+    }
 }
 
 void krc_field_decoder_count_null_fields(struct krc_field_decoder *d, enum krc_record_field which,
@@ -154,7 +207,7 @@ void krc_field_decoder_report(struct krc_field_decoder *d)
     report_total(d, KRC_KIND_REMARK, &d->key.extended, &d->value.extended,
                  "their schema lacks; the rows also contain their bytes");
     report_total(d, KRC_KIND_FIELDS_DROPPED, &d->key.dropped, &d->value.dropped,
-                 "their schema lacks; those are not decoded");
+                 "their schema does not declare");
     long long keys = atomic_exchange(&d->key.failures, 0);
     long long values = atomic_exchange(&d->value.failures, 0);
     if (keys + values == 0)

@@ -14,6 +14,7 @@ void krc_finder_open(struct krc_field_finder *f, const struct krc_paths *paths,
 {
     f->paths = paths;
     f->decoder = decoder;
+    f->hides_dropped = false;
     f->found.has_buffer = 0;
     f->found.scratch = (struct krc_buffer){0};
     KRC_KEY_AND_VALUE (which)
@@ -26,6 +27,7 @@ static inline void forget_schema(struct krc_searched_part *part)
         krc_passing_schema_free(part->passing);
     part->passing = NULL;
     part->schema.self = NULL;
+    part->is_partial = false;
 }
 
 void krc_finder_close(struct krc_field_finder *f)
@@ -80,7 +82,7 @@ static void find_outside_data(const struct krc_field_finder *f, const struct krc
 static inline bool find_plainly(const struct krc_path *path, struct krc_bytes data, bool is_decoded,
                                 bool reads_times, struct krc_field_value *field)
 {
-    if (data.data != NULL && (path->count > 0 || is_decoded))
+    if (data.data != NULL && (path->count > 0 || path->has_star || is_decoded))
         return false;
     krc_field_set(field, KRC_TYPED_BY_NOTHING, value_of_bytes(data));
     if (path->count > 0)
@@ -93,8 +95,9 @@ static inline int search_data(struct krc_field_finder *f, enum krc_record_field 
                               krc_error *error)
 {
     const struct krc_bytes data = which == KRC_RECORD_KEY ? f->record->key : f->record->value;
-    struct krc_field_search s = {f->paths, .data = data, f->place->topic, &f->found,
-                                 &f->found.parts[which]};
+    struct krc_field_search s = {
+        f->paths,  .data = data,           f->place->topic,
+        &f->found, &f->found.parts[which], .hides_dropped = f->hides_dropped};
     bool is_decoded = f->decoder != NULL && krc_is_searched_decoded(f->decoder, which);
     forget_schema(s.part);
     KRC_EACH_PATH (i, set)

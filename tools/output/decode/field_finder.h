@@ -12,6 +12,7 @@
 struct krc_field_finder {
     const struct krc_paths *paths;
     struct krc_field_decoder *decoder; /* may be NULL; what it does not decode is read as JSON */
+    bool hides_dropped; /* the records have passed record.drop, and their fields are for a result */
     const struct krc_topic_partition *place;
     const struct krc_record *record;
     uint64_t searched;
@@ -61,6 +62,13 @@ static inline const struct krc_field_value *krc_finder_field(const struct krc_fi
     if (state == KRC_FIELD_IS_UNREADABLE && finder->unreadable == NULL)
         finder->unreadable = finder->why[finder->paths->list[path].root];
     return state;
+}
+
+/* Returns why the key or value is unreadable, without the record's place.  No topic has a colon. */
+static inline const char *krc_finder_reason(const struct krc_field_finder *finder,
+                                            enum krc_record_field which)
+{
+    return strchr(strchr(finder->why[which], ':') + 1, ':') + strlen(": ");
 }
 
 /* Sets the text of a field that was found, as krc_field_text does, until the finder's next call. */

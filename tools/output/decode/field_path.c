@@ -8,6 +8,7 @@
 #include "base/secrets.h"
 #include "output/decode/envelope.h"
 #include "output/decode/json_tokens.h"
+#include "util/utf8_check.h"
 
 static const char *const root_names[KRC_PATH_ROOTS] = {"key",       "value",  "headers",  "topic",
                                                        "partition", "offset", "timestamp"};
@@ -70,12 +71,22 @@ static int take_step(struct path_parser *p, struct krc_path_step *step)
     return KRC_OK;
 }
 
+static bool take_star(struct path_parser *p)
+{
+    bool is_star = krc_has_prefix((const char *)p->in.p, ".*") &&
+                   (strchr(".[", p->in.p[2]) != NULL || strchr(p->signs, p->in.p[2]) != NULL);
+    p->in.p += is_star ? strlen(".*") : 0;
+    return is_star;
+}
+
 /* Returns what to do about a path that is not valid, or NULL. */
 static const char *judge(const struct path_parser *p, const struct krc_path *path)
 {
     if (path->root == KRC_PATH_ROOTS)
         return "begin it with key or value, as in value.user.id, or use topic, partition, offset, "
                "timestamp or headers.NAME";
+    if (path->has_star && (path->root > KRC_PATH_VALUE || strchr(p->signs, *p->in.p) == NULL))
+        return "* can only end a path into a key or a value, as in value.* or value.after.*";
     if (path->count == KRC_PATH_STEPS_MAX)
         return "use fewer than 100 names and indexes";
     if (p->in.failed || strchr(p->signs, *p->in.p) == NULL)
@@ -89,7 +100,7 @@ static const char *judge(const struct path_parser *p, const struct krc_path *pat
 
 static bool is_same_path(const struct krc_path *a, const struct krc_path *b)
 {
-    bool is_same = a->root == b->root && a->count == b->count;
+    bool is_same = a->root == b->root && a->count == b->count && a->has_star == b->has_star;
     for (int i = 0; is_same && i < a->count; i++)
         is_same = a->steps[i].index == b->steps[i].index &&
                   (a->steps[i].index != KRC_STEP_MEMBER ||
@@ -104,6 +115,7 @@ static int append_path(struct krc_paths *paths, struct krc_path path, const char
         return krc_fail(error, KRC_E_INVALID, "too many paths with %s: use at most %d", flag,
                         KRC_PATHS_MAX);
     paths->of_root[path.root] |= KRC_PATH_BIT(paths->count);
+    paths->stars |= path.has_star ? KRC_PATH_BIT(paths->count) : 0;
     paths->list[paths->count] = path;
     return paths->count++;
 }
@@ -145,6 +157,8 @@ int krc_paths_take(struct krc_paths *paths, const char **text, const char *signs
            krc_bytes_compare(root, krc_bytes_of(root_names[path.root])) != 0)
         path.root++;
     while (!p.in.failed && path.count < KRC_PATH_STEPS_MAX && (*p.in.p == '.' || *p.in.p == '[')) {
+        if (paths->takes_stars && (path.has_star = take_star(&p)))
+            break;
         KRC_TRY(take_step(&p, &p.steps[path.count]));
         if (p.steps[path.count++].index == KRC_STEP_ANY_ITEM)
             path.item_depth = path.count;
@@ -166,27 +180,65 @@ int krc_paths_set_test(struct krc_paths *paths, int path, struct krc_item_test t
     return path;
 }
 
+int krc_paths_take_listed(struct krc_paths *paths, const char **text, const char *flag,
+                          krc_error *error)
+{
+    int index = krc_paths_take(paths, text, KRC_SIGNS_OF_LISTS, flag, error);
+    KRC_TRY(index);
+    if (paths->list[index].item_depth > 0)
+        return refuse_path(
+            paths->list[index].text, flag,
+            "[] is only for conditions and --drop; name the whole array, or one item, "
+            "as in [0]",
+            error);
+    if (**text != ',' && **text != '\0')
+        return krc_fail(error, KRC_E_INVALID,
+                        "%s takes only paths and commas: write a name that contains %c as "
+                        "[\"NAME\"]",
+                        flag, **text);
+    return index;
+}
+
 int krc_paths_take_list(struct krc_paths *paths, const char *text, const char *flag,
                         uint8_t indexes[KRC_PATHS_MAX], krc_error *error)
 {
     for (int count = 0; count < KRC_PATHS_MAX; text++) {
-        int index = krc_paths_take(paths, &text, KRC_SIGNS_OF_LISTS, flag, error);
+        int index = krc_paths_take_listed(paths, &text, flag, error);
         KRC_TRY(index);
-        if (paths->list[index].item_depth > 0)
-            return refuse_path(
-                paths->list[index].text, flag,
-                "[] is only for conditions; name the whole array, or one item, as in [0]", error);
         indexes[count++] = (uint8_t)index;
         if (*text == '\0')
             return count;
-        if (*text != ',')
-            return krc_fail(error, KRC_E_INVALID,
-                            "%s takes only paths and commas: write a name that contains %c as "
-                            "[\"NAME\"]",
-                            flag, *text);
     }
     return krc_fail(error, KRC_E_INVALID, "too many paths with %s: use at most %d", flag,
                     KRC_PATHS_MAX);
+}
+
+/* A path before the sign is more likely a condition in the wrong flag, which gets another message. */
+int krc_take_column_name(struct krc_paths *paths, const char **text, struct krc_bytes *name,
+                         const char *flag, krc_error *error)
+{
+    const char *start = *text + strspn(*text, " ");
+    size_t len = strcspn(start, "=,[\"");
+    *name = (struct krc_bytes){};
+    if (start[len] != '=' || krc_has_prefix(start, "key.") || krc_has_prefix(start, "value."))
+        return KRC_OK;
+    *text = start + len + 1;
+    while (len > 0 && start[len - 1] == ' ')
+        len--;
+    *name = (struct krc_bytes){(const uint8_t *)start, len};
+    if (len == 0 || !krc_is_utf8_text(*name))
+        return krc_fail(error, KRC_E_INVALID,
+                        "a name in %s is empty, or is not valid UTF-8: write NAME=PATH", flag);
+    name->data = (const uint8_t *)krc_arena_text(&paths->arena, *name);
+    return name->data != NULL ? KRC_OK : krc_fail_nomem(error, len);
+}
+
+struct krc_bytes krc_last_name_of(const struct krc_path *path, int steps)
+{
+    while (steps-- > 0)
+        if (path->steps[steps].index == KRC_STEP_MEMBER)
+            return path->steps[steps].name;
+    return krc_bytes_of(root_names[path->root]);
 }
 
 void krc_paths_free(struct krc_paths *paths)

@@ -45,6 +45,9 @@ struct krc_path {
     const struct krc_path_step *steps;
     int item_depth; /* the number of steps up to and with the last [], or 0 */
     struct krc_item_test test;
+    /* It ends with .*, and so stands for all members of its field.  In Connect's envelope, those of
+     * the whole key or value are the payload's. */
+    bool has_star;
 };
 
 /* Paths that are searched together.  Starts zeroed. */
@@ -52,9 +55,10 @@ struct krc_paths {
     /* Only the times in the fields matter.  So a search prints no containers, adds no defaults, and
      * checks JSON only for closed quotes and brackets. */
     bool reads_times;
+    bool takes_stars; /* otherwise .* names a member, as any other text does */
     int count;
     struct krc_path list[KRC_PATHS_MAX];
-    uint64_t of_root[KRC_PATH_ROOTS];
+    uint64_t of_root[KRC_PATH_ROOTS], stars;
     struct krc_arena arena;
     struct krc_envelopes *envelopes; /* the schemas of Connect that the searches have met */
 };
@@ -84,6 +88,18 @@ int krc_paths_take(struct krc_paths *paths, const char **text, const char *signs
  * already has a test. */
 int krc_paths_set_test(struct krc_paths *paths, int path, struct krc_item_test test,
                        const char *flag, krc_error *error) KRC_MUST_USE;
+
+/* Like krc_paths_take, for a path without [] that a comma or the end follows. */
+int krc_paths_take_listed(struct krc_paths *paths, const char **text, const char *flag,
+                          krc_error *error) KRC_MUST_USE;
+
+/* Takes the NAME= that may precede a path in a list.  The name ends with a NUL, and belongs to `paths`.
+ * Without one, its `data` is NULL. */
+int krc_take_column_name(struct krc_paths *paths, const char **text, struct krc_bytes *name,
+                         const char *flag, krc_error *error) KRC_MUST_USE;
+
+/* Returns the last name among the first steps of a path, or else that of its root.  It ends with a NUL. */
+struct krc_bytes krc_last_name_of(const struct krc_path *path, int steps);
 
 /* Parses paths without [] that are separated by commas.  Writes their indexes, and returns their
  * number. */

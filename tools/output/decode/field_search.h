@@ -17,6 +17,7 @@ struct krc_searched_part {
     struct krc_writer_schema schema;
     struct krc_arena *passing;  /* owns the shape of an envelope that is not kept, or NULL */
     struct krc_buffer document; /* a copy of JSON that cannot be searched where it is */
+    bool is_partial; /* it is Protobuf, and has fields that its schema does not declare */
 };
 
 /* The results of searches.  Values point into the record where they can, and otherwise into this. */
@@ -47,6 +48,7 @@ struct krc_field_search {
     const char *topic;
     struct krc_found_fields *found;
     struct krc_searched_part *part;
+    bool hides_dropped;
     /* How many of the containers around the current value each path has not named. */
     uint8_t lag[KRC_PATHS_MAX];
 };

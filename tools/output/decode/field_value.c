@@ -81,17 +81,21 @@ static bool has_logical_type(const struct krc_json_shape *shape)
     return krc_shape_is_logical(shape);
 }
 
-/* Returns 1, or 0 if the JSON does not fit its shape. */
+/* Appends a container with the logical types of its members.  Returns 1, or 0 if it has none, or does
+ * not fit its shape. */
 static int print_by_shape(const struct krc_field_value *field, struct krc_buffer *out,
                           krc_error *error)
 {
     const struct krc_bytes json = field->value.bytes;
-    struct krc_json_printer printer = krc_json_printer_to(out, krc_decoded_max(json.len));
+    const size_t before = out->len;
+    if (field->shape == NULL || !has_logical_type(field->shape))
+        return 0;
+    struct krc_json_printer printer = krc_json_printer_to(out, before + krc_decoded_max(json.len));
     struct krc_decoding d = {krc_cursor(json.data, json.len), &printer.visitor, SIZE_MAX, KRC_OK,
                              error};
-    out->len = 0;
-    enum krc_json_rest rest = krc_decode_json(&d, field->shape);
-    return d.rc == KRC_E_CORRUPT ? 0 : d.rc < 0 ? d.rc : rest == KRC_JSON_NO_REST;
+    bool fits = krc_decode_json(&d, field->shape) == KRC_JSON_NO_REST && d.rc >= 0;
+    out->len = fits ? out->len : before;
+    return d.rc < 0 && d.rc != KRC_E_CORRUPT ? d.rc : fits;
 }
 
 int krc_field_text(const struct krc_field_value *field, struct krc_buffer *scratch,
@@ -100,13 +104,24 @@ int krc_field_text(const struct krc_field_value *field, struct krc_buffer *scrat
     *text = (struct krc_bytes){0};
     if (field->state != KRC_FIELD_HAS_VALUE)
         return KRC_OK;
-    int is_printed = field->shape != NULL && has_logical_type(field->shape)
-                         ? print_by_shape(field, scratch, error)
-                         : 0;
+    scratch->len = 0;
+    int is_printed = print_by_shape(field, scratch, error);
     KRC_TRY(is_printed);
     if (!is_printed)
         return krc_text_of_value(field->shows_stored ? &field->stored : &field->value, scratch,
                                  text, error);
     *text = (struct krc_bytes){scratch->data, scratch->len};
     return KRC_OK;
+}
+
+int krc_field_json(const struct krc_field_value *field, struct krc_buffer *out, krc_error *error)
+{
+    struct krc_json_printer printer = krc_json_printer_to(out, SIZE_MAX);
+    if (field->state != KRC_FIELD_HAS_VALUE)
+        return krc_buffer_append(out, "null", strlen("null"), error);
+    int is_printed = print_by_shape(field, out, error);
+    return is_printed != 0
+               ? is_printed
+               : printer.visitor.visit(&printer.visitor,
+                                       field->shows_stored ? &field->stored : &field->value, error);
 }

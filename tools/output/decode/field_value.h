@@ -80,4 +80,8 @@ int krc_text_of_value(const struct krc_value *value, struct krc_buffer *scratch,
 int krc_field_text(const struct krc_field_value *field, struct krc_buffer *scratch,
                    struct krc_bytes *text, krc_error *error) KRC_MUST_USE;
 
+/* Appends the field's JSON, which is null if it has no value.  KRC_E_CORRUPT: its text is not UTF-8. */
+int krc_field_json(const struct krc_field_value *field, struct krc_buffer *out,
+                   krc_error *error) KRC_MUST_USE;
+
 #endif

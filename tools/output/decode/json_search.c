@@ -387,25 +387,13 @@ static int search_both_roots(struct json_search *j, const struct opened_envelope
     uint64_t whole = krc_paths_ending(s, s->wanted, 0), inner = s->wanted & ~whole, missing = 0;
     uint64_t ambiguous = krc_paths_naming(s, inner, 0, krc_bytes_of("payload")) |
                          krc_paths_naming(s, inner, 0, krc_bytes_of("schema"));
-    uint64_t in_envelope = root == KRC_ROOT_IS_ENVELOPE ? whole | ambiguous : 0;
+    uint64_t in_envelope =
+        root == KRC_ROOT_IS_ENVELOPE ? (whole & ~s->paths->stars) | ambiguous : 0;
     int is_valid = search_envelope(j, e, s->wanted & ~in_envelope, in_envelope);
     KRC_EACH_PATH (i, is_valid == 1 ? ambiguous & ~s->found->reached : 0)
         missing |= s->found->values[i].state == KRC_FIELD_IS_MISSING ? KRC_PATH_BIT(i) : 0;
     return missing != 0 ? search_envelope(j, e, missing & in_envelope, missing & ~in_envelope)
                         : is_valid;
-}
-
-/* Most documents fail this at their third byte. */
-static inline bool may_be_envelope(struct krc_bytes text, const uint8_t *last)
-{
-    static const char schema[] = "\"schema\"", payload[] = "\"payload\"";
-    const uint8_t *name = *text.data == '{' ? krc_json_pass_blanks(text.data + 1) : last;
-    if (last - name < (ptrdiff_t)sizeof payload || (name[1] != 's' && name[1] != 'p'))
-        return false;
-    return memcmp(name, schema, strlen(schema)) == 0 ||
-           (memcmp(name, payload, strlen(payload)) == 0 &&
-            krc_json_find_member(&(struct krc_cursor){.p = name, .end = last + 1},
-                                 krc_bytes_of("schema")));
 }
 
 /* Returns 1, or 0 if the text is not a valid envelope. */
@@ -441,8 +429,9 @@ int krc_search_json(struct krc_field_search *s, struct krc_bytes text,
     }
     struct json_search j = {s, text.data + text.len - has_bracket, !s->paths->reads_times,
                             .error = error};
-    int is_valid =
-        has_bracket && may_be_envelope(text, j.last) ? search_if_envelope(&j, text, root) : 0;
+    int is_valid = has_bracket && krc_may_be_envelope(text.data, j.last)
+                       ? search_if_envelope(&j, text, root)
+                       : 0;
     if (is_valid == 0 && text.len > 0) {
         s->part->schema = (struct krc_writer_schema){shape, .describe = krc_describe_json};
         is_valid = search_text(&j, text, s->wanted, 0, shape);

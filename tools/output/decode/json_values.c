@@ -48,6 +48,14 @@ static void pass_over_value(struct json_walk *w)
     w->in->failed |= rc == 0;
 }
 
+static void leave_out(struct json_walk *w, struct krc_bytes name)
+{
+    struct krc_visitor *v = w->d->visitor;
+    w->has_left_out = true;
+    if (v->note_undeclared != NULL && krc_decoding_ok(w->d))
+        v->note_undeclared(v, name);
+}
+
 /* ---- Scalars.  Each function takes its token, and returns false if that has no such value ------ */
 
 static bool read_base64(struct json_walk *w, struct krc_bytes *bytes)
@@ -138,7 +146,8 @@ static bool read_scaled_decimal(struct json_walk *w, struct krc_value *value)
     size_t members = 0;
     for (bool is_first = true; has_entry(w, '}', is_first); is_first = false) {
         struct krc_bytes name = walk_string(w);
-        w->has_left_out |= ++members > 2;
+        if (++members > 2)
+            leave_out(w, name);
         expect_token(w, ':');
         if (krc_bytes_are(name, "scale") && begins_number(krc_json_peek(w->in)))
             has_scale = read_numeric(w, KRC_TYPE_INT32, &scale);
@@ -317,13 +326,16 @@ static void walk_record(struct json_walk *w, const struct krc_json_shape *shape)
         next += run;
         if (run > 0)
             continue;
-        const struct krc_json_shape *field = next < end && take_name_of(w->in, next)
-                                                 ? next
-                                                 : krc_json_shape_field(shape, walk_string(w));
+        struct krc_bytes name = {};
+        const struct krc_json_shape *field =
+            next < end && take_name_of(w->in, next)
+                ? next
+                : krc_json_shape_field(shape, name = walk_string(w));
         expect_token(w, ':');
         if (field == NULL) {
             w->has_rest = has_others = true;
-            w->has_left_out |= shape->additional == NULL;
+            if (shape->additional == NULL)
+                leave_out(w, name);
             pass_over_value(w);
             continue;
         }

@@ -12,6 +12,8 @@ struct krc_field_decoder_owner {
     void (*lock_store)(void *arg, bool locked); /* NULL: only one thread uses the store */
     void *arg;
     const char *null_advice; /* ends the warning about null rows; NULL: nothing does */
+    /* The result has only the columns of replay.columns.  JSON then gets the types of its schema. */
+    bool has_column_list;
 };
 
 /* The owner gets each of these notes once. */

@@ -14,6 +14,7 @@
 #include "base/crc.h"
 #include "base/library.h"
 #include "base/vec.h"
+#include "output/decode/dropping.h"
 #include "output/decode/fingerprint.h"
 #include "output/decode/reals.h"
 
@@ -225,6 +226,19 @@ bool krc_decode_protobuf(struct krc_decoding *d, const struct krc_proto_message 
         message, krc_decoding_take_rest(d), d->visitor, &why);
     d->rc = pass_on(rc, &why, d->error);
     return rc == 1;
+}
+
+void krc_drop_from_protobuf(struct krc_decoding *d, struct krc_dropping *x,
+                            const struct krc_proto_message *message)
+{
+    const struct krc_bytes data = krc_decoding_take_rest(d);
+    krc_error why;
+    if (!krc_decoding_ok(d) ||
+        (d->rc = krc_buffer_reserve(x->out, x->out->len + data.len + 1, d->error)) < 0)
+        return;
+    int len = module->drop(message, data, &x->cursor, x->out->data + x->out->len, &why);
+    x->out->len += len > 0 ? (size_t)len : 0;
+    d->rc = pass_on(len, &why, d->error);
 }
 
 void krc_describe_protobuf(const void *message, struct krc_types *types, struct krc_type *type)

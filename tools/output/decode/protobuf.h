@@ -57,6 +57,11 @@ const struct krc_proto_message *krc_message_like(const struct krc_proto_pool *po
 /* Decodes a message.  Returns whether fields were left out, because the schema lacks them. */
 bool krc_decode_protobuf(struct krc_decoding *d, const struct krc_proto_message *message);
 
+/* As the functions of dropping.h. */
+struct krc_dropping;
+void krc_drop_from_protobuf(struct krc_decoding *d, struct krc_dropping *x,
+                            const struct krc_proto_message *message);
+
 /*
  * The `describe` function of a struct krc_writer_schema, whose `self` is a struct
  * krc_proto_message.

@@ -5,12 +5,13 @@
 #ifndef KRC_OUTPUT_DECODE_PROTOBUF_MODULE_H
 #define KRC_OUTPUT_DECODE_PROTOBUF_MODULE_H
 
+#include "output/decode/drop_paths.h"
 #include "output/decode/type.h"
 #include "output/decode/visitor.h"
 
 /* The symbol under which the module exports its function table.  Raise the number when this header,
- * or one of the two headers that it includes, changes. */
-#define KRC_PROTOBUF_SYMBOL "krc_protobuf_6"
+ * or one of the headers that it includes, changes. */
+#define KRC_PROTOBUF_SYMBOL "krc_protobuf_7"
 
 struct krc_proto_pool;    /* a file and its imports; it owns their messages */
 struct krc_proto_message; /* a type of message */
@@ -60,6 +61,10 @@ struct krc_protobuf_ops {
                      struct krc_types *types, struct krc_type *type);
     /* Whether `nested` finds nothing because the index is that of a map's entries. */
     bool (*is_map_entry)(const struct krc_proto_message *outer, int index);
+    /* Writes a message without the dropped fields to `out`, and returns its length, which is at most
+     * that of `data`. */
+    int (*drop)(const struct krc_proto_message *message, struct krc_bytes data,
+                struct krc_drop_cursor *cursor, uint8_t *out, krc_error *error);
 };
 
 #endif

@@ -149,6 +149,14 @@ static const void *find_avro(struct krc_decode_task *t)
     return schema;
 }
 
+/* With avro:FILE, the first value that can be decoded decides which id the file stands for. */
+static void accept_writer(struct krc_decode_task *t)
+{
+    if (t->rule->schema != NULL && krc_decoding_ok(&t->d) && krc_left(&t->d.in) == 0)
+        take_verdict_on_id(
+            t, krc_writer_ids_accept(writer_ids_of(t), t->topic, &t->frame, t->d.error));
+}
+
 static void decode_avro(struct krc_decode_task *t)
 {
     const struct krc_avro_type *schema = find_avro(t);
@@ -156,9 +164,7 @@ static void decode_avro(struct krc_decode_task *t)
         krc_decode_confluent_avro(&t->d, schema);
     else if (krc_decoding_ok(&t->d))
         krc_decode_avro(&t->d, schema, 0);
-    if (t->rule->schema != NULL && krc_decoding_ok(&t->d) && krc_left(&t->d.in) == 0)
-        take_verdict_on_id(
-            t, krc_writer_ids_accept(writer_ids_of(t), t->topic, &t->frame, t->d.error));
+    accept_writer(t);
 }
 
 bool krc_rule_has_avro_file(const struct krc_decode_rule *rule)
@@ -268,6 +274,8 @@ static void decode_message(struct krc_decode_task *t)
     const void *message = t->rule->schema != NULL ? t->rule->schema : find_message(t);
     t->is_partial = begin_value(t, message) && krc_decode_protobuf(&t->d, message);
     t->drops_fields = t->is_partial && (t->rule->pool != NULL || t->d.visitor->is_typed == NULL);
+    if (t->is_partial && t->d.visitor->note_undeclared != NULL)
+        t->d.visitor->note_undeclared(t->d.visitor, (struct krc_bytes){});
 }
 
 static void decode_protobuf(struct krc_decode_task *t)
@@ -304,29 +312,94 @@ bool krc_rule_has_fields(const struct krc_decode_rule *rule)
     return rule->row != NULL && rule->row->decode != decode_string;
 }
 
+/* Not inline, because the filter is large. */
+[[gnu::noinline]] void krc_rule_decode_kept(struct krc_decode_task *t)
+{
+    struct krc_visitor *visitor = t->d.visitor;
+    struct krc_drop_filter filter;
+    if (!visitor->counts_fields)
+        t->d.visitor = krc_drop_filter_begin(&filter, t->rule->drops, visitor);
+    t->rule->row->decode(t);
+    t->d.visitor = visitor;
+}
+
 static void search_values(struct krc_decode_task *t, struct krc_field_search *search)
 {
     struct krc_value_search values;
     krc_value_search_begin(&values, search);
     t->d.visitor = &values.visitor;
-    t->rule->row->decode(t);
+    if (search->hides_dropped && t->rule->drops != NULL)
+        krc_rule_decode_kept(t);
+    else
+        t->rule->row->decode(t);
     t->d.visitor = NULL;
+    search->part->is_partial = t->is_partial;
+}
+
+static bool reads_json(const struct krc_decode_type *row)
+{
+    return row->decode == decode_json || row->decode == decode_typed_json;
 }
 
 /* Where an envelope's payload becomes the columns, a path names them first. */
+static enum krc_envelope_root root_of_paths(const struct krc_decode_type *row)
+{
+    return row->schema == KRC_SCHEMA_IN_REGISTRY ? KRC_ROOT_IS_PAYLOAD : KRC_ROOT_IS_ENVELOPE;
+}
+
 void krc_rule_search(struct krc_decode_task *t, struct krc_field_search *search)
 {
     const struct krc_decode_type *row = t->rule->row;
-    if (row->decode != decode_json && row->decode != decode_typed_json) {
+    if (!reads_json(row)) {
         search_values(t, search);
         return;
     }
     const struct krc_json_shape *shape = find_declared_shape(t);
     if (krc_decoding_ok(&t->d))
-        t->d.rc = krc_search_json(search, krc_decoding_take_rest(&t->d), shape,
-                                  row->schema == KRC_SCHEMA_IN_REGISTRY ? KRC_ROOT_IS_PAYLOAD
-                                                                        : KRC_ROOT_IS_ENVELOPE,
+        t->d.rc = krc_search_json(search, krc_decoding_take_rest(&t->d), shape, root_of_paths(row),
                                   t->d.error);
+}
+
+bool krc_rule_has_named_fields(const struct krc_decode_rule *rule)
+{
+    return rule->row != NULL && (rule->row->schema != KRC_NO_SCHEMA || reads_json(rule->row));
+}
+
+/* Data that was compressed is written without compression. */
+static void copy_frame(struct krc_decode_task *t, struct krc_dropping *x, const uint8_t *start,
+                       const uint8_t *end)
+{
+    enum { GLUE_FRAME = 18 };
+    if (!krc_decoding_ok(&t->d))
+        return;
+    t->d.rc = krc_buffer_append(
+        x->out, start, t->frame.is_compressed ? GLUE_FRAME : (size_t)(end - start), t->d.error);
+    if (t->d.rc >= 0 && t->frame.is_compressed)
+        x->out->data[x->out->len - GLUE_FRAME + 1] = 0;
+}
+
+void krc_rule_drop(struct krc_decode_task *t, struct krc_dropping *x)
+{
+    const struct krc_decode_type *row = t->rule->row;
+    const uint8_t *start = t->d.in.p;
+    const void *schema = t->rule->schema;
+    if (reads_json(row))
+        take_frame(t);
+    else if (row->decode == decode_avro)
+        schema = find_avro(t);
+    else if (schema == NULL)
+        schema = find_message(t);
+    copy_frame(t, x, start, t->d.in.p);
+    if (!krc_decoding_ok(&t->d))
+        return;
+    if (reads_json(row))
+        krc_drop_from_json(&t->d, x, root_of_paths(row));
+    else if (row->format == KRC_SCHEMA_PROTOBUF)
+        krc_drop_from_protobuf(&t->d, x, schema);
+    else
+        krc_drop_from_avro(&t->d, x, schema);
+    if (row->decode == decode_avro)
+        accept_writer(t);
 }
 
 /* Of a type without a schema, by its name. */
@@ -358,15 +431,15 @@ static const struct krc_decode_type types[] = {
     {"bare-avro:", decode_bare_avro, KRC_SCHEMA_IN_FILE, krc_describe_avro, NULL, KRC_SCHEMA_AVRO},
 };
 
-static const struct krc_decode_type *find_type(const char *text, bool is_portable)
+static const struct krc_decode_type *find_type(const char *text, bool types_json)
 {
     static const struct krc_decode_type pack = {"", decode_pack, KRC_NO_SCHEMA,
                                                 .describe = krc_describe_pack};
-    static const struct krc_decode_type portable_json = {
+    static const struct krc_decode_type typed_json_row = {
         "json",          decode_typed_json, KRC_SCHEMA_IN_REGISTRY, krc_describe_json,
         find_json_shape, KRC_SCHEMA_JSON};
-    if (is_portable && strcmp(text, portable_json.name) == 0)
-        return &portable_json;
+    if (types_json && strcmp(text, typed_json_row.name) == 0)
+        return &typed_json_row;
     for (size_t i = 0; i < sizeof types / sizeof *types; i++)
         if (strncmp(text, types[i].name,
                     strlen(types[i].name) + (types[i].schema != KRC_SCHEMA_IN_FILE)) == 0)
@@ -490,7 +563,7 @@ int krc_rule_set(struct krc_field_decoder *d, struct krc_decode_rule *rule, cons
     snprintf(rule->setting, sizeof rule->setting, "%s", text);
     if (strcmp(text, "bytes") == 0)
         return KRC_OK;
-    rule->row = find_type(text, d->owner.config->portable_columns);
+    rule->row = find_type(text, d->owner.config->portable_columns || d->owner.has_column_list);
     if (rule->row == NULL)
         return krc_fail(error, KRC_E_INVALID,
                         "cannot decode %ss as \"%s\": use avro, avro:FILE, bare-avro:FILE, json, "

@@ -6,6 +6,7 @@
 #include <stdatomic.h>
 
 #include "output/decode/catalog.h"
+#include "output/decode/dropping.h"
 #include "output/decode/envelope.h"
 #include "output/decode/field_search.h"
 #include "output/decode/json_schema.h"
@@ -25,7 +26,9 @@ struct krc_decode_rule {
     uint64_t fingerprint;
     struct krc_writer_ids writer_ids; /* only for avro:FILE */
     bool is_text;
-    bool has_objects; /* see krc_field_decoder_has_objects */
+    bool has_objects;                   /* see krc_field_decoder_has_objects */
+    const struct krc_drop_paths *drops; /* NULL: no field is dropped */
+    struct krc_unreadable *unreadable;  /* counts the failures instead; or NULL */
     _Atomic(long long) failures, null_fields, dropped, extended;
 };
 
@@ -85,6 +88,17 @@ int krc_rule_set(struct krc_field_decoder *decoder, struct krc_decode_rule *rule
 
 /* Reads the data as the rule's `decode` does, but only for a search.  The task has no visitor. */
 void krc_rule_search(struct krc_decode_task *t, struct krc_field_search *search);
+
+/* Returns whether the rule decodes the data into fields with names. */
+bool krc_rule_has_named_fields(const struct krc_decode_rule *rule);
+
+/* Reads the data as the rule's `decode` does, and writes it with its frame, but without the dropped
+ * fields.  The rule has named fields, and the task has no visitor. */
+void krc_rule_drop(struct krc_decode_task *t, struct krc_dropping *x);
+
+/* Decodes data that has passed krc_rule_drop, and hides what is left of the dropped fields.  A visitor
+ * that counts fields gets all of them, and has no columns for those. */
+void krc_rule_decode_kept(struct krc_decode_task *t);
 
 /* Adapts the rule to an existing output.  `begun` starts with the output's stored setting. */
 void krc_rule_continue(struct krc_decode_rule *rule, const char *begun);

@@ -44,6 +44,9 @@ enum krc_json_fallback_reason {
     KRC_ANY_FIELDS
 };
 
+/* How much of a type becomes columns (output/schema/use.h).  That is not stored. */
+enum krc_column_use { KRC_ALL_USED, KRC_PARTLY_USED, KRC_UNUSED };
+
 /* The texts that an enum allows.  They belong to its schema. */
 struct krc_symbols {
     const void *self; /* NULL: the type is not an enum */
@@ -80,6 +83,7 @@ struct krc_type {
      * 1.  Otherwise 0. */
     uint32_t variant_of;
     const char *unit; /* what undecoded integers or bytes mean, such as "time_us"; or NULL */
+    enum krc_column_use use;
     /* Only conditions use these two; they are neither merged nor stored. */
     enum krc_string_kind string_kind;
     struct krc_symbols symbols;

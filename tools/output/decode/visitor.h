@@ -115,6 +115,9 @@ struct krc_visitor {
      */
     int (*visit_fields)(struct krc_visitor *visitor, const struct krc_value *values, size_t count,
                         krc_error *error);
+    /* Learns of a member of the current record that its schema does not declare, and that is not
+     * visited.  Protobuf calls it once at the end, with a NULL name.  It may be NULL. */
+    void (*note_undeclared)(struct krc_visitor *visitor, struct krc_bytes name);
     enum krc_value_dialect dialect;
     struct krc_value_hints hints;
     /* Protobuf gives its hints only on request.  It then also begins each message with the declared

@@ -64,6 +64,8 @@ struct krc_encoder {
     struct krc_field_decoder *decoder;
     /* The current thread's buffers for decoded keys and values. */
     struct krc_decoded *decoded;
+    struct krc_column_list *columns;            /* NULL: the rows have all their usual columns */
+    const struct krc_partitioning *directories; /* whose names no column may have; or NULL */
     struct krc_compression compression;
     /* Temporary space, which is set only if each commit ends the files. */
     struct krc_scratch *scratch;

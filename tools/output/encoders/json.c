@@ -158,8 +158,9 @@ append_decoded(struct krc_buffer *out, struct name name, const struct krc_decode
         KRC_TRY(krc_buffer_append(out, name.plain, strlen(name.plain), error));
         KRC_TRY(krc_buffer_append(out, text.data, text.len, error));
     } else {
-        KRC_TRY(krc_buffer_append(out, name.base64, strlen(name.base64), error));
-        KRC_TRY(krc_json_base64(out, field->plain, error));
+        KRC_TRY(append_member(
+            out, (struct name){.plain = field->plain.data != NULL ? name.base64 : name.plain},
+            field->plain, true, error));
         KRC_TRY(krc_buffer_append(out, name.error, strlen(name.error), error));
         KRC_TRY(krc_json_string(out, text, error));
     }

@@ -24,7 +24,7 @@ enum krc_json_base64_field { KRC_JSON_KEY_BASE64 = 1, KRC_JSON_VALUE_BASE64 = 2 
 
 /* Appends a line with its newline.  Returns the sum of its krc_json_base64_fields.  `decoded` may be
  * NULL; its fields are "value":JSON, or "valueBase64":…,"valueError":…; then "valueSchemaId":… if
- * there is one. */
+ * there is one.  A value that --drop has withheld is "value":null,"valueError":…. */
 int krc_json_line(struct krc_buffer *out, const struct krc_buffer *prefix,
                   const struct krc_record *record, const struct krc_decoded *decoded,
                   enum krc_timestamp_type type, enum krc_json_encoding encoding,

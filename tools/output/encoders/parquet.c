@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 #include "base/uuid.h"
-#include "output/columns/rows.h"
+#include "output/columns/flat_rows.h"
 #include "output/encoders/encoder.h"
 #include "output/parquet/writer.h"
 
@@ -17,6 +17,7 @@ enum { ROWS_AT_ONCE = 512, BYTES_AT_ONCE = 64 << 10 };
 /* Between files it is small, because there may be thousands of partitions. */
 struct parquet {
     struct krc_rows *rows;
+    struct krc_flat_rows *flat; /* NULL unless the columns are listed */
     struct krc_pq_writer *writer;
     int64_t last_offset;
     size_t new_rows, new_bytes; /* that the writer does not know of */
@@ -54,19 +55,28 @@ static int begin_file(struct krc_encoder *e, int64_t offset, krc_error *error)
     struct parquet *p = e->state;
     if ((p->rows = malloc(sizeof *p->rows)) == NULL)
         return krc_fail_nomem(error, sizeof *p->rows);
-    *p->rows =
-        (struct krc_rows){.layout = {e->decoder, .is_portable = e->config->portable_columns}};
+    *p->rows = (struct krc_rows){{e->decoder, e->config->portable_columns,
+                                  .listed = e->columns != NULL ? &e->columns->paths : NULL},
+                                 .directories = e->columns != NULL ? NULL : e->directories};
     if (e->layout != NULL)
         KRC_TRY(krc_layout_add_text(&p->rows->layout, e->layout, error));
     KRC_TRY(krc_rows_open(p->rows, error));
-    advise_portable(e, p->rows->columns);
+    if (e->columns != NULL) {
+        if ((p->flat = malloc(sizeof *p->flat)) == NULL)
+            return krc_fail_nomem(error, sizeof *p->flat);
+        *p->flat = (struct krc_flat_rows){e->columns, .nested = p->rows};
+        KRC_TRY(krc_flat_rows_open(p->flat, e->stream.place->topic, error));
+    }
+    struct krc_column *columns = p->flat != NULL ? p->flat->columns : p->rows->columns;
+    advise_portable(e, columns);
     KRC_TRY(krc_stream_begin(&e->stream, offset, error));
-    return krc_pq_writer_new(&p->writer, p->rows->columns, &e->compression, e->scratch, &e->stream,
-                             error);
+    return krc_pq_writer_new(&p->writer, columns, &e->compression, e->scratch, &e->stream, error);
 }
 
 static int pass_rows(struct parquet *p, krc_error *error)
 {
+    if (p->flat != NULL)
+        KRC_TRY(krc_flat_rows_gather(p->flat, error));
     KRC_TRY(krc_pq_add_rows(p->writer, p->new_rows, p->new_bytes, error));
     p->new_rows = p->new_bytes = 0;
     return KRC_OK;
@@ -90,7 +100,8 @@ static int write_rows(struct krc_encoder *e, const struct krc_slice *all, krc_er
             bytes += krc_record_size(part.end++);
         p->new_rows = rows;
         p->new_bytes = bytes;
-        KRC_TRY(krc_rows_add(p->rows, e->stream.place, &part, error));
+        KRC_TRY(p->flat != NULL ? krc_flat_rows_add(p->flat, e->stream.place, &part, error)
+                                : krc_rows_add(p->rows, e->stream.place, &part, error));
         if (is_enough(rows, bytes))
             KRC_TRY(pass_rows(p, error));
     }
@@ -101,6 +112,9 @@ static void close_file(struct krc_encoder *e)
 {
     struct parquet *p = e->state;
     krc_pq_writer_free(p->writer);
+    if (p->flat != NULL)
+        krc_flat_rows_close(p->flat);
+    free(p->flat);
     if (p->rows != NULL)
         krc_rows_close(p->rows);
     free(p->rows);

@@ -29,21 +29,32 @@ static enum krc_layout_change change_of_scalar(const struct krc_type *a, const s
                : KRC_JOINED_BY_CAST;
 }
 
+/* Returns the first of these members that has columns, or NULL. */
+static const struct krc_type *first_used(const struct krc_type *member)
+{
+    while (member != NULL && member->use == KRC_UNUSED)
+        member = member->next;
+    return member;
+}
+
 /* Extending a record keeps the order of its fields. */
 static enum krc_layout_change change_of(const struct krc_type *a, const struct krc_type *b,
                                         bool is_portable)
 {
     enum krc_layout_change change = KRC_SAME_COLUMNS;
     bool has_names = a->kind == KRC_TYPE_RECORD;
+    if (a->use == KRC_UNUSED && b->use == KRC_UNUSED)
+        return change;
     if (a->kind != b->kind || a->first == NULL) {
         struct krc_type before = krc_portable_type(a), after = krc_portable_type(b);
         return is_portable ? change_of_scalar(&before, &after) : change_of_scalar(a, b);
     }
-    for (a = a->first, b = b->first; a != NULL && b != NULL; a = a->next, b = b->next)
+    for (a = first_used(a->first), b = first_used(b->first); a != NULL && b != NULL;
+         a = first_used(a->next), b = first_used(b->next))
         change = greater_change(change, has_names && strcmp(a->name, b->name) != 0
                                             ? KRC_JOINED_BY_NAME
                                             : change_of(a, b, is_portable));
-    for (; b != NULL; b = b->next)
+    for (; b != NULL; b = first_used(b->next))
         change =
             greater_change(change, b->first != NULL ? KRC_JOINED_WITH_NESTING : KRC_JOINED_BY_NAME);
     return a == NULL ? change : greater_change(change, KRC_JOINED_BY_NAME);
@@ -63,6 +74,8 @@ enum krc_layout_change krc_layout_compare(const struct krc_layout *before,
 
 static bool may_round(const struct krc_type *a, const struct krc_type *b)
 {
+    if (b->use == KRC_UNUSED)
+        return false;
     if (a->kind != b->kind || a->first == NULL)
         return b->kind == KRC_TYPE_DOUBLE ? a->kind == KRC_TYPE_INT64 || a->kind == KRC_TYPE_UINT64
                                           : a->kind == b->kind && loses_whole_digits(a, b);

@@ -6,12 +6,14 @@
 #define KRC_OUTPUT_SCHEMA_LAYOUT_H
 
 #include "base/strbuf.h"
+#include "output/decode/field_path.h"
 #include "output/schema/census.h"
 
-/* Starts zeroed, except for `decoder` (NULL: none) and `is_portable`. */
+/* Starts zeroed, except for the members before `sides`. */
 struct krc_layout {
-    struct krc_field_decoder *decoder;
+    struct krc_field_decoder *decoder; /* NULL: none */
     bool is_portable;
+    const struct krc_paths *listed; /* the paths of replay.columns, or NULL */
     struct krc_layout_side {
         struct krc_types types;
         struct krc_type type;

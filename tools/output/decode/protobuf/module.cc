@@ -85,8 +85,14 @@ bool is_map_entry(const krc_proto_message *outer, int index)
            outer->descriptor->nested_type(index)->options().map_entry();
 }
 
+int drop(const krc_proto_message *message, krc_bytes data, krc_drop_cursor *cursor, uint8_t *out,
+         krc_error *error)
+{
+    return guarded(error, [&] { return drop_fields(*message, data, cursor, out); });
+}
+
 } // namespace
 
 extern KRC_API const krc_protobuf_ops table __asm__(KRC_PROTOBUF_SYMBOL);
-const krc_protobuf_ops table = {add,   load, free_pool, definitions,      nested,
-                                named, like, decode,    describe_message, is_map_entry};
+const krc_protobuf_ops table = {add,  load,   free_pool,        definitions,  nested, named,
+                                like, decode, describe_message, is_map_entry, drop};

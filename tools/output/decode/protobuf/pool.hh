@@ -113,9 +113,11 @@ pb::FileDescriptorProto parse_proto(const std::string &name, const std::string &
 /* The files that registries do not store, because all clients know them; empty: another one. */
 std::string builtin_proto(const std::string &name);
 
-/* values.cc and types.cc, as in struct krc_protobuf_ops. */
+/* values.cc, types.cc and dropping.cc, as in struct krc_protobuf_ops. */
 bool visit_data(const krc_proto_message &message, krc_bytes data, krc_visitor *visitor);
 void describe_message(const krc_proto_message *message, krc_nest_fn *nest, krc_types *types,
                       krc_type *type);
+int drop_fields(const krc_proto_message &message, krc_bytes data, krc_drop_cursor *cursor,
+                uint8_t *out);
 
 #endif

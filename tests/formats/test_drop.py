@@ -1,0 +1,460 @@
+"""--drop keeps fields out of everything that krc writes, and changes nothing else."""
+
+import gzip
+import json
+import os
+import random
+import signal
+import sqlite3
+import subprocess
+import time
+import zlib
+
+import krc as package
+import pyarrow
+import pyarrow.parquet
+import pytest
+from judges import parquet_files
+from logs import KRC, TIME, Record, krc, write_log
+from messages import PROTO, All, fill
+from random_avro import Schemas
+from test_fields import random_value
+from topics import array, enveloped, field, record
+
+SEED = int(os.environ.get("SEED", "1"))
+MARKER = "s3cr3t-marker"
+UNCHECKED = "-Xrecord.filter.check.paths=false"
+STRING = {"type": "string"}
+
+
+def lines(*words, status=0):
+    return [*map(json.loads, krc("read", "-qJ", *words, status=status).stdout.splitlines())]
+
+
+def rows_in(directory):
+    return [r for f in parquet_files(directory) for r in pyarrow.parquet.read_table(f).to_pylist()]
+
+
+def path_of(names):
+    return "value" + "".join(f"[{json.dumps(name)}]" for name in names)
+
+
+def without(value, paths, is_branch=lambda name: False):
+    """The model: a path is a list of names, which passes through arrays and branches of unions."""
+    if isinstance(value, list):
+        return [without(item, paths, is_branch) for item in value]
+    if not isinstance(value, dict):
+        return value
+    return {
+        name: without(
+            member, paths if is_branch(name) else [p[1:] for p in paths if p[0] == name], is_branch
+        )
+        for name, member in value.items()
+        if (name,) not in paths
+    }
+
+
+def paths_in(value, is_branch=lambda name: False):
+    if isinstance(value, list):
+        for item in value:
+            yield from paths_in(item, is_branch)
+    for name, member in value.items() if isinstance(value, dict) else ():
+        own = () if is_branch(name) else (name,)
+        yield from [own] * bool(own)
+        yield from (own + inner for inner in paths_in(member, is_branch))
+
+
+def some_paths(rng, values, is_branch=lambda name: False):
+    found = sorted({p for value in values for p in paths_in(value, is_branch)})
+    return rng.sample(found, min(len(found), rng.randint(1, 4)))
+
+
+def dropping(paths):
+    return "--drop", ",".join(map(path_of, paths)), UNCHECKED
+
+
+# ---- What is removed
+
+
+@pytest.mark.parametrize("decode", ["value=bytes", "value=json"])
+def test_json_loses_exactly_the_dropped_members(tmp_path, decode):
+    rng = random.Random(SEED)
+    values = [random_value(rng, 0) for _ in range(300)]
+    texts = [
+        json.dumps(value, ensure_ascii=i % 2, indent=rng.choice([None, 1]))
+        for i, value in enumerate(values)
+    ]
+    logs = write_log(tmp_path, [Record(text.encode()) for text in texts])
+    for _ in range(15):
+        paths = some_paths(rng, values[:3])
+        got = [r["value"] for r in lines("-d", logs, "--decode", decode, *dropping(paths))]
+        got = [*map(json.loads, got)] if decode == "value=bytes" else got
+        assert got == [without(value, paths) for value in values], paths
+
+
+def test_json_keeps_its_other_bytes_and_loses_every_repeat(tmp_path):
+    cases = {
+        b'{ "e":1, "a" : 1.50 ,"e":[2],"\\u0065":{}, "b":"\\/"}': b'{  "a" : 1.50 , "b":"\\/"}',
+        b'{"e":1}': b"{}",
+        b'[{"e":1,"e":2},[{"a":{"e":3}}]]': b'[{},[{"a":{"e":3}}]]',
+        b' "e" ': b' "e" ',
+    }
+    logs = write_log(tmp_path, [*map(Record, cases)])
+    assert krc("read", "-qd", logs, "--drop", "value.e").stdout.splitlines() == [*cases.values()]
+
+
+def is_avro_branch(name):
+    primitives = "boolean int long float double bytes string array map"
+    return name.startswith("shop.") or name in primitives.split()
+
+
+def test_avro_loses_exactly_the_dropped_fields(tmp_path):
+    tried = 0
+    for seed in range(SEED * 1000, SEED * 1000 + 60):
+        rng = random.Random(seed)
+        schema, make = Schemas(rng).record(3)
+        (work := tmp_path / str(seed)).mkdir()
+        (work / "s.avsc").write_text(json.dumps(schema))
+        logs = write_log(work / "logs", [Record(make()) for _ in range(12)])
+        source = "-d", logs, "--decode", f"value=bare-avro:{work}/s.avsc"
+        values = [r["value"] for r in lines(*source)]
+        units = {"months", "days", "milliseconds"}
+        paths = some_paths(rng, values, is_avro_branch)
+        if not (paths := [p for p in paths if p[-1] not in units and "\0" not in "".join(p)]):
+            continue
+        got = [r["value"] for r in lines(*source, *dropping(paths))]
+        assert got == [without(value, paths, is_avro_branch) for value in values], (seed, paths)
+        # The bytes are still Avro of that schema, and have nothing left to drop.
+        krc("replay", *source, "--to", f"sqlite:{work}/t.db", *dropping(paths))
+        kept = sqlite3.connect(work / "t.db").execute("SELECT value FROM records").fetchall()
+        write_log(logs, [Record(value) for (value,) in kept])
+        again = [r["value"] for r in lines(*source)]
+        assert [without(value, paths, is_avro_branch) for value in again] == got, (seed, paths)
+        tried += 1
+    assert tried > 30
+
+
+def without_empty_maps(value):
+    """Protobuf's JSON leaves them out."""
+    if not isinstance(value, dict):
+        return value
+    kept = {k: v for k, v in value.items() if v != {} or not k.startswith("by_")}
+    return {name: without_empty_maps(member) for name, member in kept.items()}
+
+
+def test_protobuf_loses_exactly_the_dropped_fields(tmp_path):
+    rng = random.Random(SEED)
+    messages = [fill(rng, All()) for _ in range(60)]
+    logs = write_log(tmp_path, [Record(message.SerializeToString()) for message in messages])
+    source = "-d", logs, "--decode", f"value=bare-protobuf:{PROTO}/shop/all.proto:shop.All"
+    values = [r["value"] for r in lines(*source)]
+    special = [("struct", "a", "b"), ("legacy", "part", "weight"), ("any", "customer", "name")]
+    special += [("any", "value", "a", "b"), ("by_number", "7"), ("by_flag", "true")]
+    for paths in [special, *(some_paths(rng, values[:9]) for _ in range(12))]:
+        paths = [p for p in paths if p[-1] not in ("@type", "value") and "\0" not in "".join(p)]
+        if paths:
+            got = [r["value"] for r in lines(*source, *dropping(paths))]
+            assert got == [without_empty_maps(without(value, paths)) for value in values], paths
+
+
+def test_an_envelope_loses_the_field_by_either_path(tmp_path):
+    inner = {"type": "struct", "fields": [STRING | {"field": "email"}]}
+    values = [
+        enveloped(id=(STRING, "1"), email=(STRING, MARKER), payload=(inner, {"email": "kept"})),
+        json.dumps({"schema": None, "payload": {"id": "2", "email": MARKER}}).encode(),
+        json.dumps(json.loads(enveloped(email=(STRING, MARKER))), sort_keys=True).encode(),
+    ]
+    logs = write_log(tmp_path, [*map(Record, values)])
+    for path, rest in ("value.email", {"email": "kept"}), ("value.payload.email", {}):
+        got = [r["value"]["payload"] for r in lines("-d", logs, "-svalue=json", "--drop", path)]
+        assert got == [{"id": "1", "payload": rest}, {"id": "2"}, {}]
+
+
+def test_the_key_and_headers_are_dropped(tmp_path):
+    headers = (b"a", b"1"), (b"who", MARKER.encode()), (b"b", None), (b"who", MARKER.encode())
+    logs = write_log(tmp_path, [Record(b"v", MARKER.encode(), TIME, headers), Record(None)])
+    got = lines("-d", logs, "--drop", "key,headers.who")
+    assert [(r["key"], r["value"], [h["key"] for h in r["headers"]]) for r in got] == [
+        (None, "v", ["a", "b"]),
+        (None, None, []),
+    ]
+
+
+@pytest.mark.parametrize("portable", [[], ["--portable"]])
+def test_parquet_has_no_column_for_a_dropped_field(topic, portable):
+    contact = record("Contact", email="string", kind="int")
+    only = record("Only", email="string")
+    write = topic.avro(record("R", id="int", email="string", all=array(contact), only=only))
+    secret = {"email": MARKER}
+    value = {"id": 1, "all": [secret | {"kind": 2}], "only": secret} | secret
+    topic.write([write(value), None])
+    topic.replay("--drop", "value.email,value.all[].email,value.only.email", *portable)
+    assert [r["value"] for r in rows_in(topic.out)] == [{"id": 1, "all": [{"kind": 2}]}, None]
+
+
+def test_a_renamed_avro_field_is_dropped_by_its_alias(topic):
+    old = topic.avro(record("R", id="int", email="string"))
+    schema = record("R", id="int", mail="string")
+    schema["fields"][1]["aliases"] = ["email"]
+    topic.write([old({"id": 1, "email": MARKER}), topic.avro(schema)({"id": 2, "mail": MARKER})])
+    topic.replay("--drop", "value.email")
+    assert [r["value"] for r in rows_in(topic.out)] == [{"id": 1}, {"id": 2}]
+    assert MARKER not in str(lines("-d", topic.logs, *topic.decode, "--drop", "value.email"))
+
+
+def test_conditions_and_time_fields_may_use_a_dropped_field(tmp_path):
+    values = [{"id": i, "born": f"200{i}-01-02"} for i in range(3)]
+    logs = write_log(tmp_path / "logs", [Record(json.dumps(v).encode()) for v in values])
+    flags = "--drop", "value.born", "--where", "value.born>2000-06-01"
+    assert [r["value"] for r in lines("-d", logs, *flags)] == ['{"id": 1}', '{"id": 2}']
+    done = krc("read", "-qd", logs, *flags, "--csv", "--columns", "all=value")
+    assert done.stdout == b'all\r\n"{""id"": 1}"\r\n"{""id"": 2}"\r\n'
+    by_day = "--partition-by", "day", "--time-field", "value.born"
+    krc("replay", "-d", logs, "--to", tmp_path / "out", *flags, *by_day)
+    days = sorted(path.parent.name for path in (tmp_path / "out").rglob("*.jsonl"))
+    assert days == ["dt=2001-01-02", "dt=2002-01-02"]
+
+
+# ---- No trace of the marker
+
+
+def planted(topic, kind, rng, count):
+    """Returns records with the marker in dropped places, and the offsets of undecodable ones."""
+    types = {"id": "int", "email": "string", "pad": "string", "price": "int"}
+    declared = {"id": {"type": "integer"}, "pad": STRING, "price": {"type": "integer"}}
+    if kind == "avro":
+        write = topic.avro(record("R", **types))
+    elif kind == "protobuf":
+        frame = topic.protobuf("message R { int32 id = 1; string email = 2; string pad = 3; }")
+
+        def write(v):
+            return frame(field(1, v["id"]) + field(2, MARKER.encode()) + field(3, b"x" * 99))
+    elif kind == "json-schema":
+        (topic.work / "s.json").write_text(json.dumps({"properties": declared}))
+        topic.type = f"json:{topic.work}/s.json"
+    if kind.startswith("json"):
+
+        def write(value):
+            # A price that does not fit puts the record into value_bytes.
+            return json.dumps(value | {"price": rng.choice([1, 1, "free"])}).encode()
+
+    records, bad = [], []
+    for i in range(count):
+        value = write({"id": i, "email": MARKER, "pad": "x" * 99, "price": 1})
+        if i % 40 == 7:
+            bad.append(i)
+            value = rng.choice([value[:-3], b"\xff\xff" + value, value + b"\xff" + MARKER.encode()])
+        headers = (b"who", MARKER.encode()), (b"n", b"1")
+        records.append(Record(value, MARKER.encode(), TIME + i * 60_000, headers))
+    return records, bad
+
+
+def readable_forms(path):
+    data = path.read_bytes()
+    yield data
+    if path.name.endswith(".gz") or data.startswith(b"\x1f\x8b"):
+        yield (
+            zlib.decompressobj(31).decompress(data) if "tmp" in path.name else gzip.decompress(data)
+        )
+    elif path.suffix == ".parquet":
+        yield repr(pyarrow.parquet.read_table(path).to_pylist()).encode()
+
+
+def assert_no_marker(directory, *texts):
+    encodings = [MARKER.encode(), MARKER.encode().hex().encode()]
+    encodings += [b"czNjcjN0LW1hcmtl", b"MzY3IzdC1tYXJrZX", b"zM2NyM3QtbWFya2"]  # in base64
+    files = [path for path in directory.rglob("*") if path.is_file()]
+    assert files
+    for name, data in [
+        *((f, form) for f in files for form in readable_forms(f)),
+        *enumerate(texts),
+    ]:
+        assert not any(encoding in data for encoding in encodings), name
+
+
+OUTPUTS = {
+    "parquet": ["--format", "parquet", "--compress", "none"],
+    "flat": ["--format", "parquet", "--columns", "offset,value.id,value_bytes,value_error"],
+    "lines": ["--compress", "gzip"],
+    "hours": ["--partition-by", "hour", "--columns", "offset,value.*,value_bytes,value_error"],
+    "table": [],
+}
+
+
+@pytest.mark.parametrize("kind", ["avro", "protobuf", "json", "json-schema"])
+def test_no_output_contains_the_marker(topic, kind):
+    records, bad = planted(topic, kind, random.Random(SEED), 130)
+    topic.write(records, per_batch=9)
+    source = "-d", topic.logs, *topic.decode, "--drop", "value.email,key,headers.who"
+    topic.out.mkdir()
+    for name, flags in OUTPUTS.items():
+        to = f"sqlite:{topic.out}/t.db" if name == "table" else topic.out / name
+        done = krc("replay", *source, "--to", to, *flags, "--log-level", "debug", status=3)
+        assert all(f"value at offset {offset}:".encode() in done.stderr for offset in bad), name
+        assert_no_marker(topic.out, done.stderr)
+    for flags in ["-J"], ["--csv"], ["-f", "%k %h %s"], ["--csv", "--columns", "value"]:
+        done = krc("read", *source, *flags, status=3)
+        assert_no_marker(topic.out, done.stdout, done.stderr)
+    rows = rows_in(topic.out / "parquet")
+    assert [r["offset"] for r in rows] == [*range(130)]
+    assert [r["offset"] for r in rows if r["value"] is None] == bad
+    assert all(rows[i]["value_error"] and rows[i]["value_bytes"] is None for i in bad)
+    assert any(r["value_bytes"] for r in rows) == (kind == "json-schema")
+
+
+def open_files_of(pid):
+    """A spool has no name, so it can only be read while its process lives."""
+    for entry in os.scandir(f"/proc/{pid}/fd"):
+        if "(deleted)" in os.readlink(entry):
+            with open(entry, "rb") as spool:
+                yield spool.read()
+
+
+@pytest.mark.parametrize("kind", ["avro", "json"])
+def test_kills_leave_no_marker_in_spools_or_files(topic, kind):
+    rng = random.Random(SEED)
+    records, _ = planted(topic, kind, rng, 12_000)
+    topic.write(records, per_batch=100)
+    words = ["replay", "-d", topic.logs, "--to", topic.out, *topic.decode, "--format", "parquet"]
+    words += [
+        "--drop",
+        "value.email,key,headers.who",
+        "--partition-by",
+        "day",
+        "--compress",
+        "none",
+    ]
+    words += ["-Xspool.memory.bytes=0", "-Xcommit.interval.bytes=300000"]
+    spooled = 0
+    for _ in range(5):
+        with subprocess.Popen([KRC, *map(str, words)], stderr=subprocess.DEVNULL) as run:
+            spools, stops = [], rng.randint(1, 3)
+            while stops > 0 and run.poll() is None:
+                time.sleep(0.002)
+                os.kill(run.pid, signal.SIGSTOP)
+                state = os.waitid(os.P_PID, run.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
+                found = [*open_files_of(run.pid)] if state.si_code == os.CLD_STOPPED else []
+                stops -= any(found)
+                spools += found
+                os.kill(run.pid, signal.SIGCONT if stops > 0 else signal.SIGKILL)
+        spooled += sum(b"x" * 99 in spool for spool in spools)
+        assert_no_marker(topic.out, *spools)
+    krc(*words, status=None)
+    assert spooled > 0
+    assert_no_marker(topic.out)
+    assert sorted(r["offset"] for r in rows_in(topic.out)) == [*range(12_000)]
+
+
+def test_an_unknown_field_of_protobuf_may_be_the_dropped_one(topic):
+    old = topic.protobuf("message R { int32 id = 1; }")
+    new = topic.protobuf("message R { int32 id = 1; string email = 2; }")
+    data = field(1, 5) + field(2, MARKER.encode())
+    topic.write([old(data), new(data + field(9, b"other"))])
+    topic.replay("--drop", "value.email")
+    assert_no_marker(topic.out)
+    assert rows_in(topic.out)[1]["value_bytes"] == new(field(1, 5) + field(9, b"other"))
+
+
+def test_undecoded_data_that_is_not_json_becomes_empty(tmp_path):
+    values = b'{"a":1,"e":2}', b'{"e":"' + MARKER.encode(), None
+    logs = write_log(tmp_path / "logs", [*map(Record, values)])
+    krc("replay", "-d", logs, "--to", tmp_path / "out", "--drop", "value.e", status=3)
+    assert [r["value"] for r in lines("-d", tmp_path / "out")] == ['{"a":1}', "", None]
+    krc("verify", tmp_path / "out")
+
+
+# ---- Mistakes
+
+
+@pytest.fixture
+def people(tmp_path):
+    values = b'{"id":1,"email":"a","phone":"b","all":[{"n":1}]}', b'{"id":2,"rare":1}'
+    return write_log(tmp_path / "logs", [*map(Record, values)])
+
+
+@pytest.mark.parametrize(
+    "flags, said",
+    [
+        ("--drop value.emial", "no record and no schema has the path value.emial"),
+        ("--drop headers.who", "no record and no schema has the path headers.who"),
+        ("--drop value.all.n", "write [] after an array"),
+        ("--drop value.all[0].n", "write [], which"),
+        ("--drop value", "tombstone"),
+        ("--drop value.*", "name each field"),
+        ("--drop offset", "only key, headers.NAME"),
+        ("--drop value.email --format segment", "--drop (record.drop)"),
+        ("--drop value.email --decode value=i", "no named fields"),
+        ("--drop value.email --decode value=bare-avro:{work}/s.avsc", "none of the sampled values"),
+        ("--drop value.email --partition-by value.email", "--partition-by cannot use value.email"),
+        ("--drop value.all --columns value.all[0].n", "--columns cannot use value.all[0].n"),
+    ],
+)
+def test_a_mistake_is_refused_before_anything_is_written(people, tmp_path, flags, said):
+    (tmp_path / "s.avsc").write_text(json.dumps(record("R", email="string")))
+    words = flags.format(work=tmp_path).split()
+    assert (
+        said
+        in krc("replay", "-d", people, "--to", tmp_path / "out", *words, status=2).stderr.decode()
+    )
+    assert not (tmp_path / "out").exists()
+
+
+def test_read_prints_nothing_if_a_path_is_misspelt(people):
+    assert krc("read", "-d", people, "--drop", "value.emial", status=2).stdout == b""
+    assert len(lines("-d", people, "--drop", "value.rare,value.all[].n", "-c1")) == 1
+
+
+def test_a_path_of_any_version_of_the_schema_passes(topic):
+    old = topic.avro(record("R", id="int"))
+    topic.avro(record("R", id="int", email="string"))
+    topic.write([old({"id": 1})]).replay("--drop", "value.email")
+    assert [r["value"] for r in rows_in(topic.out)] == [{"id": 1}]
+
+
+def test_a_later_run_may_add_paths_but_not_remove_any(people, tmp_path):
+    def run(*flags, status=0):
+        return krc("replay", "-d", people, "--to", tmp_path / "out", *flags, status=status).stderr
+
+    run("--until", "1")
+    run("--drop", "value.email", "--until", "1")
+    assert b"value.phoen" in run("--drop", "value.email,value.phoen", status=2)
+    run("--drop", 'value.rare, value["email"]')
+    assert b"change --drop" in run("--drop", "value.email", status=1)
+    assert b"change --drop" in run(status=1)
+    assert lines("-d", tmp_path / "out")[1]["value"] == '{"id":2}'
+
+
+def test_a_field_without_a_column_is_named(topic):
+    (file := topic.work / "s.json").write_text(
+        json.dumps(
+            {"properties": {"all": {"type": "array", "items": {"properties": {"id": STRING}}}}}
+        )
+    )
+    topic.type = f"json:{file}"
+    topic.write([json.dumps({"all": [{"id": "1", "e'mail": MARKER}]}).encode()])
+    said = topic.replay(status=3)
+    assert "value_bytes keeps it" in said
+    path = said.split("add --drop '")[1].split("'")[0]
+    topic.replay("--drop", path, to="again")
+    assert [r["value"] for r in rows_in(topic.work / "again")] == [{"all": [{"id": "1"}]}]
+    assert_no_marker(topic.work / "again")
+
+
+# ---- Python
+
+
+def test_python_applies_the_property_or_refuses(people, tmp_path):
+    properties = {"log.dirs": people, "record.drop": "value.email,value.all,value.rare"}
+    kept = [b'{"id":1,"phone":"b"}', b'{"id":2}']
+    assert pyarrow.table(package.read(properties, "t"))["value"].to_pylist() == kept
+    with pytest.raises(OSError, match="value.emial"):
+        pyarrow.table(package.read(properties | {"record.drop": "value.emial"}, "t"))
+    with package.Consumer(properties) as consumer:
+        consumer.assign("t", 0, start=0)
+        batch = consumer.poll(10)
+        assert pyarrow.table(batch)["value"].to_pylist() == kept
+        with pytest.raises(package.errors.InvalidError, match="record.drop"):
+            batch.values()
+    out = tmp_path / "out"
+    package.replay({"log.dirs": people}, "t", to=out, drop="value.email,value.all,value.rare")
+    assert [r["value"].encode() for r in lines("-d", out)] == kept
