@@ -4,6 +4,7 @@ import contextlib
 import json
 import os
 import random
+import re
 import resource
 import shutil
 import signal
@@ -15,7 +16,9 @@ import pandas
 import polars
 import pytest
 from judges import connect
-from logs import KRC, TIME, Record, contents, krc, write_log
+from logs import BUILD, KRC, TIME, Record, contents, krc, write_log
+from processes import wait_until
+from scripted import Scripted
 from tenants import (
     BY_TENANT,
     HOUR,
@@ -303,3 +306,50 @@ def test_python(tmp_path):
     source = {"log.dirs": str(write_log(tmp_path / "logs", with_tenants("a")))}
     package.replay(source, "t", to=tmp_path / "out", partition_by="value.tenant,day")
     assert directories(tmp_path / "out") == ["tenant=a/dt=2023-11-14"]
+
+
+@contextlib.contextmanager
+def following(brokers, out, *flags):
+    source = "-b", brokers.address, "-t", "t", "--follow"
+    with subprocess.Popen([KRC, "replay", "-q", *source, "--to", out, *flags]) as run:
+        try:
+            yield
+        finally:
+            run.terminate()
+    assert run.returncode == 0
+
+
+@pytest.mark.parametrize(
+    ("flags", "seconds"),
+    [
+        ("--format=parquet", 600),
+        ("--format=parquet --rotate=1h", 4500),
+        ("--partition-by=day --rotate=1d", 4500),
+        ("--format=parquet --rotate=4min", 300),
+        ("--format=parquet --rotate=1h -Xcommit.max.delay.ms=7000", 7),
+        ("--rotate=1h", 5),
+    ],
+)
+def test_rotation_lengthens_the_wait_for_a_commit(tmp_path, flags, seconds):
+    """A commit begins after four fifths of the delay."""
+    metrics = tmp_path / "metrics"
+    with Scripted(BUILD / "tests/backup/cluster") as brokers:
+        brokers.tell("create t 1")
+        with following(brokers, tmp_path / "out", *flags.split(), "--metrics-file", metrics):
+            wait_until("the output", (tmp_path / "out/krc.db").exists)
+    (delay,) = re.findall(r"^krc_sink_commit_delay_seconds\S* (.*)", metrics.read_text(), re.M)
+    assert float(delay) == seconds
+
+
+@pytest.mark.parametrize("flags", [[], ["--join", "-gg", "--auto-offset-reset=earliest"]])
+def test_an_hour_has_one_file_for_each_value(tmp_path, flags):
+    out, hour = tmp_path / "out", 3_600_000
+    with Scripted(BUILD / "tests/backup/cluster") as brokers:
+        brokers.tell("create t 1")
+        for time in 0, 1000, 2000, hour:
+            brokers.tell("produce t 0 0", TIME + time, 'k {"a":1} k {"a":2}')
+        with following(brokers, out, "--partition-by=value.a,hour", "--rotate=1h", *flags):
+            wait_until("the first hour", lambda: len(list(out.rglob("*.jsonl"))) == 2)
+    lines = {file.parent.relative_to(out / "t"): file.read_text() for file in out.rglob("*.jsonl")}
+    assert len(lines) == len(contents(out))
+    assert [text.count("\n") for _, text in sorted(lines.items())] == [3, 1, 3, 1]
