@@ -1,4 +1,4 @@
-"""Records whose tenants have hostile names, the files of Kafka Connect, and a judge of directories."""
+"""Records whose tenants have hostile names, Kafka Connect's files, and a judge of directories."""
 
 import json
 from datetime import UTC, datetime
@@ -45,11 +45,9 @@ def rows_of(file):
     return [(row["timestamp"], row["value"]) for row in rows.to_pylist()]
 
 
-def assert_each_once_with_its_tenant(directories, count):
+def assert_each_once_with_its_tenant(out, count):
     ids = []
-    for out, file in [(out, file) for out in directories for file in out.rglob("*/*-?.0*")]:
-        if file.is_dir() or file.relative_to(out).parts[0] == "_krc":
-            continue
+    for file in out.glob("t/*/*/*/*/*"):
         _, tenant, *date, _ = file.relative_to(out).parts
         shown = unquote(tenant.removeprefix("tenant="), errors="strict")
         for time, text in rows_of(file):

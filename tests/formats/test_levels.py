@@ -241,10 +241,19 @@ def test_hostile_values_and_kills(tmp_path, form):
     assert_sound(out)
     assert contents(out) == contents(whole)
     assert [*(tmp_path / "a").iterdir(), *out.parent.iterdir()] == [out.parent, out]
-    assert_each_once_with_its_tenant([out], len(records))
+    assert_each_once_with_its_tenant(out, len(records))
     if form == "jsonl":
         printed = krc("read", "-d", out).stdout.splitlines()
         assert sorted(printed) == sorted(record.value for record in records)
+
+
+def test_a_busy_partition_keeps_the_order_of_each_directory(tmp_path):
+    """A large backlog is sorted as it grows, except for its later directories."""
+    values = [b'{"id":%d,"tenant":%d,"":"%0200d"}' % (i, i * 7 % 300, 0) for i in range(2000)]
+    replay(tmp_path, [*map(Record, values)], "value.tenant", "-Xspool.memory.bytes=100000")
+    assert directories(tmp_path / "out") == [f"tenant={i * 7 % 300}" for i in range(2000)]
+    assert len(contents(tmp_path / "out")) == 300
+    assert krc("read", "-d", tmp_path / "out").stdout.splitlines() == values
 
 
 def test_a_prune_removes_empty_directories(tmp_path):

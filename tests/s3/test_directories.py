@@ -22,7 +22,7 @@ def test_hostile_values_and_kills(prefix, proxy, tmp_path):
         assert killed_after(proxy, n, (), *words) != 0
     krc(*words, "-Xs3.missing.files=reread")
     krc("verify", "--strict", "-d", prefix)
-    assert_each_once_with_its_tenant([prefix.download(tmp_path / "copy")], len(records))
+    assert_each_once_with_its_tenant(prefix.download(tmp_path / "copy"), len(records))
     assert krc("read", "-d", prefix).stdout.splitlines() == [record.value for record in records]
     krc("prune", prefix, "--before=@now", "--execute")
     assert not prefix.names() and not prefix.uploads()
@@ -35,7 +35,7 @@ def test_damaged_uploads_get_their_own_records_again(minio, prefix, proxy, tmp_p
         damage(minio, upload)
     assert "again, because its upload" in replay(log, prefix, *flags)
     krc("verify", "--strict", "-d", prefix)
-    assert_each_once_with_its_tenant([prefix.download(tmp_path / "copy")], 60)
+    assert_each_once_with_its_tenant(prefix.download(tmp_path / "copy"), 60)
 
 
 def test_a_refusal_leaves_nothing(prefix, tmp_path):

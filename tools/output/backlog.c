@@ -7,7 +7,15 @@
  */
 #include "output/backlog.h"
 
+#include <stdlib.h>
+
 enum { WAYS = 256 }; /* each may hold a block of memory */
+
+/* Each part is for a range of directories, and the last one also for all later directories. */
+struct krc_backlog_parts {
+    int32_t first_directory, directories_each, count;
+    struct krc_backlog list[];
+};
 
 struct head {
     int64_t offset, timestamp_ms;
@@ -25,6 +33,10 @@ static int32_t length_of(struct krc_bytes bytes)
 int krc_backlog_add(struct krc_backlog *b, const struct krc_slice *slice, int32_t directory,
                     krc_error *error)
 {
+    if (b->parts != NULL) {
+        int32_t part = (directory - b->parts->first_directory) / b->parts->directories_each;
+        b = &b->parts->list[part < b->parts->count ? part : b->parts->count - 1];
+    }
     bool is_first = krc_spool_length(&b->spool) == 0;
     if (is_first || directory < b->first_directory)
         b->first_directory = directory;
@@ -99,32 +111,48 @@ static int drain_unsorted(struct krc_backlog *b, krc_backlog_fn *each, void *arg
     return rc;
 }
 
-struct dealing {
-    int32_t first_directory, directories_each;
-    struct krc_backlog parts[WAYS];
-};
-
-static int deal(void *arg, const struct krc_slice *slice, int32_t directory, krc_error *error)
+static int deal(void *backlog, const struct krc_slice *slice, int32_t directory, krc_error *error)
 {
-    struct dealing *d = arg;
-    int32_t part = (directory - d->first_directory) / d->directories_each;
-    return krc_backlog_add(&d->parts[part], slice, directory, error);
+    return krc_backlog_add(backlog, slice, directory, error);
+}
+
+/* Moves the records of the spool into new parts. */
+static int divide(struct krc_backlog *b, int32_t first_directory, int32_t directories_each,
+                  int32_t count, krc_error *error)
+{
+    size_t size = sizeof *b->parts + (size_t)count * sizeof *b->parts->list;
+    if ((b->parts = calloc(1, size)) == NULL)
+        return krc_fail_nomem(error, size);
+    *b->parts = (struct krc_backlog_parts){first_directory, directories_each, count};
+    for (int32_t i = 0; i < count; i++)
+        b->parts->list[i].spool.scratch = b->spool.scratch;
+    return drain_unsorted(b, deal, b, error);
+}
+
+int krc_backlog_spread(struct krc_backlog *b, krc_error *error)
+{
+    return divide(b, 0, 1, WAYS, error);
+}
+
+void krc_backlog_clear(struct krc_backlog *b)
+{
+    for (int32_t i = 0; b->parts != NULL && i < b->parts->count; i++)
+        krc_backlog_clear(&b->parts->list[i]);
+    free(b->parts);
+    b->parts = NULL;
+    krc_spool_clear(&b->spool);
 }
 
 int krc_backlog_drain(struct krc_backlog *b, krc_backlog_fn *each, void *arg, krc_error *error)
 {
-    if (b->first_directory == b->last_directory)
+    int32_t span = b->last_directory - b->first_directory, directories_each = span / WAYS + 1;
+    if (b->parts == NULL && span == 0)
         return drain_unsorted(b, each, arg, error);
-    struct dealing d = {.first_directory = b->first_directory,
-                        .directories_each = (b->last_directory - b->first_directory) / WAYS + 1};
-    int ways = (b->last_directory - b->first_directory) / d.directories_each + 1;
-    for (int i = 0; i < ways; i++)
-        d.parts[i].spool.scratch = b->spool.scratch;
-    int rc = drain_unsorted(b, deal, &d, error);
-    for (int i = 0; i < ways; i++) {
-        if (rc >= 0)
-            rc = krc_backlog_drain(&d.parts[i], each, arg, error);
-        krc_spool_clear(&d.parts[i].spool);
-    }
+    int rc = b->parts != NULL ? KRC_OK
+                              : divide(b, b->first_directory, directories_each,
+                                       span / directories_each + 1, error);
+    for (int32_t i = 0; rc >= 0 && i < b->parts->count; i++)
+        rc = krc_backlog_drain(&b->parts->list[i], each, arg, error);
+    krc_backlog_clear(b);
     return rc;
 }

@@ -3,8 +3,9 @@
  *
  * An encoder at work needs megabytes, and there may be thousands of partitions and directories.
  * So records wait in a backlog, and the commit encodes one file after the other.  To save that detour, a
- * few busy sinks are *direct*: they encode the records of one directory as they come.  The encoder gets
- * the same records either way, so the bytes do not depend on which sinks those are.
+ * few busy sinks are *direct*: they encode the records of one directory as they come.  With levels of
+ * fields, such a sink spreads its backlog instead.  The encoder gets the same records either way, so the
+ * bytes do not depend on which sinks those are.
  */
 #include <stdatomic.h>
 #include <stdio.h>
@@ -18,8 +19,8 @@
 #include "util/cleanup.h"
 
 enum {
-    DIRECT_SINKS = 4,       /* and one for each thread */
-    BUSY_BYTES = 256 << 10, /* of backlog, with which a sink may become direct */
+    BUSY_SINKS = 4,         /* and one for each thread */
+    BUSY_BYTES = 256 << 10, /* of backlog, with which a sink may count as busy */
     FILES_AT_ONCE = 32,     /* that the target prepares or publishes together */
     TINY_BYTES = 128 << 10,
     TINY_FILES_MIN = 64, /* fewer do no harm */
@@ -27,7 +28,7 @@ enum {
 
 struct krc_whole_output {
     struct krc_scratch *scratch;
-    atomic_int direct_left;
+    atomic_int busy_left;
     struct krc_topic_layouts *layouts; /* NULL: the columns do not depend on records */
     struct krc_placement *placement;   /* NULL: there are no levels of directories */
     atomic_size_t files, late_tiny_files;
@@ -44,6 +45,7 @@ struct ended_file {
 
 struct krc_whole_files {
     struct krc_backlog backlog;
+    bool is_busy; /* it has one of the output's `busy_left` */
     bool is_direct;
     struct ended_file *ended; /* by the commit that is under way */
     size_t count;
@@ -61,7 +63,7 @@ static int start(struct krc_output *out, krc_error *error)
     if ((out->whole = calloc(1, sizeof *out->whole)) == NULL ||
         (out->whole->scratch = krc_scratch_new(directory, out->config->spool_memory_bytes)) == NULL)
         return krc_fail_nomem(error, sizeof *out->whole);
-    out->whole->direct_left = DIRECT_SINKS + out->options.jobs;
+    out->whole->busy_left = BUSY_SINKS + out->options.jobs;
     if (out->kind.format->has_columns && krc_field_decoder_has_schemas(out->decoder) &&
         (out->whole->layouts = krc_topic_layouts_new(out)) == NULL)
         return krc_fail_nomem(error, sizeof *out->whole);
@@ -97,8 +99,8 @@ static int open_sink(struct krc_sink *sink, krc_error *error)
 static void clear(struct krc_sink *sink)
 {
     struct krc_whole_files *w = sink->whole;
-    sink->output->whole->direct_left += w->is_direct;
-    krc_spool_clear(&w->backlog.spool);
+    sink->output->whole->busy_left += w->is_busy;
+    krc_backlog_clear(&w->backlog);
     for (size_t i = 0; i < w->count; i++)
         free(w->ended[i].proof.marks);
     free(w->ended);
@@ -141,17 +143,22 @@ static int encode(void *arg, const struct krc_slice *slice, int32_t directory, k
     return KRC_OK;
 }
 
-static int try_direct(struct krc_sink *sink, krc_error *error)
+/* A sink cannot be direct if its columns are known only at the commit. */
+static int try_shortcut(struct krc_sink *sink, krc_error *error)
 {
     struct krc_whole_files *w = sink->whole;
-    atomic_int *left = &sink->output->whole->direct_left;
+    atomic_int *left = &sink->output->whole->busy_left;
     int expected = *left;
-    if (w->is_direct || expected == 0 || krc_spool_length(&w->backlog.spool) < BUSY_BYTES ||
-        w->backlog.first_directory != w->backlog.last_directory ||
+    if (w->is_busy || expected == 0 || krc_spool_length(&w->backlog.spool) < BUSY_BYTES)
+        return KRC_OK;
+    bool has_one = w->backlog.first_directory == w->backlog.last_directory;
+    if ((has_one ? sink->output->whole->layouts != NULL : w->directories.count == 0) ||
         !atomic_compare_exchange_strong(left, &expected, expected - 1))
         return KRC_OK;
-    w->is_direct = true;
-    return krc_backlog_drain(&w->backlog, encode, sink, error);
+    w->is_busy = true;
+    w->is_direct = has_one;
+    return has_one ? krc_backlog_drain(&w->backlog, encode, sink, error)
+                   : krc_backlog_spread(&w->backlog, error);
 }
 
 static struct krc_file closed_file(const struct krc_sink *sink, const struct ended_file *ended)
@@ -219,7 +226,7 @@ static int write_item(struct krc_sink *sink, struct krc_item *item, krc_error *e
         KRC_TRY(rc);
         KRC_TRY(write_by_directory(sink, records, n, type, error));
     }
-    return is_previewed ? KRC_OK : try_direct(sink, error);
+    return try_shortcut(sink, error);
 }
 
 static int free_whole_buffers(struct krc_sink *sink, krc_error *error)
@@ -341,8 +348,7 @@ static void count_tiny_files(const struct krc_sink *sink)
 static bool needs_layout_of(const struct krc_sink *sink, const char *topic)
 {
     return sink->output->whole->layouts != NULL && sink->encoder.layout == NULL &&
-           krc_spool_length(&sink->whole->backlog.spool) > 0 &&
-           strcmp(sink->place->topic, topic) == 0;
+           !krc_backlog_is_empty(&sink->whole->backlog) && strcmp(sink->place->topic, topic) == 0;
 }
 
 /* For all sinks of this topic in the commit at once: a run that repeats the commit then finds the same
