@@ -38,6 +38,7 @@ BACKUP = f"{REPLAY} --format segment --with-groups"
 SAVE = f"backup {ONLINE} -t t --to disk/to"  # it compresses
 REPAIR = f"repair disk/to {ONLINE} --execute"
 SMALL_FILES = f"--rotate 300 {SMALL}"
+BY_VALUE = "--partition-by text=value,year,month,day --until 4"
 PRUNE = "prune disk/to --before @now --not-compacted --execute"  # all that is finished
 RESTORE = f"restore {ONLINE} --map-topic t=new --execute -q"
 FIXTURE = Path("tests/data/fixtures/kafka-4.3.1").resolve()
@@ -66,6 +67,7 @@ COMMANDS = {
     "parquet-spool": Command(f"{FOLDER} --format parquet --jobs 2 -X spool.memory.bytes=0"),
     "filter": Command(f"{REPLAY} --grep 1 {SMALL}"),
     "hours": Command(f"{REPLAY} --partition-by hour --compress zstd {SMALL}"),
+    "levels": Command(f"{REPLAY} --format parquet {BY_VALUE}"),
     "join-days": Command(f"{JOIN} --partition-by day {SMALL}", joined),
     "resume": Command(f"{REPLAY} --rotate 1h", before=f"{REPLAY} --rotate 1h", crash="create"),
     "follow-jsonl": Command(f"{FOLLOW} --rotate 1KiB", mode="growing"),
@@ -112,6 +114,7 @@ COMMANDS = {
     "restore-point": Command(f"{RESTORE} -d disk/to --point latest", restored,
                              before=f"{BACKUP} -g g --commit"),
     "prune": Command(PRUNE, pruned, before=f"{REPLAY} {SMALL_FILES}"),
+    "prune-levels": Command(PRUNE, pruned, before=f"{REPLAY} {BY_VALUE}"),
     "prune-points": Command(PRUNE, pruned, before=f"{BACKUP} {SMALL_FILES}"),
     "backup": Command(SAVE, saved, before=IMPORT),
     "backup-keep": Command(f"{SAVE} --keep 1s", saved, "trimmed", SAVE, past="young emptied pause"),

@@ -31,6 +31,9 @@ int krc_close_after(int fd, int result);
  */
 int krc_open_directory_of(const struct krc_storage *s, const char *name, bool makes);
 
+/* Removes the directories NAME=VALUE above a file's name, as far as they are empty. */
+int krc_remove_empty_levels(const struct krc_storage *s, const char *name);
+
 /* ---- writing.c: functions of krc_storage_ops ------------------------------------------------- */
 
 int krc_local_begin(struct krc_file *file, krc_error *error) KRC_MUST_USE;

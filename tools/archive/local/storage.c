@@ -275,29 +275,12 @@ static int remove_from(int directory, const char *entry)
     return fd < 0 ? -1 : krc_close_after(fd, unlinkat(directory, entry, 0));
 }
 
-/* Empty directories NAME=VALUE slow queries down, and still show their values.  A failure costs no
- * more than that, and a replay creates such a directory again if it needs it. */
-static void remove_empty_levels(const struct krc_storage *s, const char *name)
-{
-    char path[2 * KRC_FILE_NAME_MAX];
-    snprintf(path, sizeof path, "%s", name);
-    for (char *slash; (slash = strrchr(path, '/')) != NULL;) {
-        *slash = '\0';
-        const char *last = krc_last_part(path);
-        int parent = strchr(last, '=') != NULL ? krc_open_directory_of(s, path, false) : -1;
-        if (parent < 0 || krc_close_after(parent, unlinkat(parent, last, AT_REMOVEDIR)) != 0)
-            return;
-    }
-}
-
 static int remove_local(struct krc_storage *s, const char *name, krc_error *error)
 {
     int fd = krc_open_directory_of(s, name, false), rc = -1;
     if (fd >= 0)
         rc = krc_close_after(fd,
                              remove_from(fd, krc_last_part(name)) != 0 ? -1 : krc_sync_folder(fd));
-    if (rc == 0)
-        remove_empty_levels(s, name);
     if (rc < 0 && errno == EWOULDBLOCK)
         return fail_other_writer(s, name, error);
     return rc == 0 || errno == ENOENT

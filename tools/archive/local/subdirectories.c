@@ -1,5 +1,5 @@
 /*
- * Opens the directories below the root without following a symbolic link.
+ * Opens and removes the directories below the root without following a symbolic link.
  */
 #include "archive/local/directory.h"
 
@@ -32,4 +32,28 @@ int krc_open_directory_of(const struct krc_storage *s, const char *name, bool ma
         fd = krc_close_after(fd, openat(fd, part, KRC_AS_DIRECTORY | O_NOFOLLOW));
     }
     return fd;
+}
+
+/* A run that was killed may have removed some of them, without a flush.  A directory that krc may not
+ * remove, such as a mount point, stays like one that is not empty. */
+int krc_remove_empty_levels(const struct krc_storage *s, const char *name)
+{
+    char path[KRC_FILE_NAME_MAX];
+    snprintf(path, sizeof path, "%s", name);
+    for (char *slash; (slash = strrchr(path, '/')) != NULL;) {
+        *slash = '\0';
+        const char *last = krc_last_part(path);
+        if (strchr(last, '=') == NULL)
+            break;
+        int parent = krc_open_directory_of(s, path, false);
+        if (parent < 0 && errno != ENOENT)
+            return errno == ENOTDIR || errno == ELOOP ? 0 : -1;
+        if (parent < 0)
+            continue;
+        if (unlinkat(parent, last, AT_REMOVEDIR) != 0 && errno != ENOENT)
+            return krc_close_after(parent, errno == EIO ? -1 : 0);
+        if (krc_close_after(parent, krc_sync_folder(parent)) != 0)
+            return -1;
+    }
+    return 0;
 }

@@ -6,6 +6,7 @@
 #include "backup/prune/sweep.h"
 
 #include "admin/options.h"
+#include "archive/local/directory.h"
 #include "base/bytes.h"
 #include "base/files.h"
 #include "base/vec.h"
@@ -59,6 +60,19 @@ static int flush_earlier_deletions(const struct sweeping *s, krc_error *error)
     return KRC_OK;
 }
 
+/* Empty directories slow queries down, and still show the values of their fields. */
+static int sweep_directories(const struct sweeping *s, krc_error *error)
+{
+    const struct krc_storage *storage = s->m->storage;
+    if (!s->m->settings.has_levels || !krc_storage_has(storage, KRC_HAS_PATHS))
+        return KRC_OK;
+    for (const struct krc_manifest_file *f = s->m->files; f < s->m->files + s->m->file_count; f++)
+        if (!krc_is_stand_in(f) && is_swept(s, f) &&
+            krc_remove_empty_levels(storage, f->row.name) != 0)
+            return krc_fail_errno(error, "cannot remove the empty directories of %s", f->path);
+    return KRC_OK;
+}
+
 static int sweep_files(struct sweeping *s, krc_error *error)
 {
     enum { FILES_PER_REPORT = 256 };
@@ -75,7 +89,7 @@ static int sweep_files(struct sweeping *s, krc_error *error)
     for (size_t i = 0; i < s->m->file_count; i++)
         if (is_swept(s, &s->m->files[i]))
             s->m->files[i].storage = NULL;
-    return KRC_OK;
+    return sweep_directories(s, error);
 }
 
 /* ---- Commits --------------------------------------------------------------------------------- */
