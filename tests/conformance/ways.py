@@ -37,7 +37,7 @@ class Way(Named):
     job: str  # replay, backup, read; table is krc.read in Python, and sql is krc.sql
     interface: str  # command, c, python; c-list is krc_replay with a list of partitions
     target: str  # directory, sqlite, bucket, stdout
-    format: str  # jsonl, parquet, segments, rows, values
+    format: str  # jsonl, parquet, levels, segments, rows, values
     role: str  # alone, member
 
     @property
@@ -47,7 +47,7 @@ class Way(Named):
     @property
     def commits_rarely(self):
         """Its output shows a follower's records only after minutes, or at the end."""
-        return self.matches("parquet, bucket, backup")
+        return self.matches("parquet, levels, bucket, backup")
 
 
 def ways(job, interfaces, outputs, roles="alone member"):
@@ -63,6 +63,7 @@ WAYS = [
         "command c c-list python",
         "directory/jsonl directory/parquet sqlite/rows bucket/jsonl bucket/parquet",
     ),
+    *ways("replay", "command c python", "directory/levels bucket/levels"),
     *ways("backup", "command c python", "directory/segments", "alone"),
     *ways("backup", "command c python", "bucket/segments"),
     *ways("read", "command c python", "stdout/values"),
@@ -159,6 +160,9 @@ def command_line(way, options, topics, to, properties):
     properties = dict(properties)
     if way.job == "replay" and options.new_losses_only:
         properties["replay.new.losses.only"] = "true"
+    if way.format == "levels":
+        # A field of the data would be sampled first, and that fetch would take a row's moment.
+        properties["partition.by"] = "shard=partition,year,month,day,hour"
     if way.interface == "command":
         return [BUILD / "krc", way.job, *flags(way, options, topics, to, properties)]
     switches = {
