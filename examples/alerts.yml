@@ -85,9 +85,10 @@ groups:
           summary:
             "a commit of {{ $labels.topic }}-{{ $labels.partition }} does not end"
 
-      # Allow more than commit.max.delay.ms, which is 10 minutes for buckets and Parquet.
+      # The second part allows for a longer commit.max.delay.ms, as with --rotate 1h.
       - alert: KrcRecordsUnsafe
-        expr: krc_sink_unsafe_age_seconds > 900
+        expr: krc_sink_unsafe_age_seconds > 900 unless krc_sink_unsafe_age_seconds
+          < ignoring(topic, partition) group_left krc_sink_commit_delay_seconds
         labels: {severity: critical}
         annotations:
           summary:

@@ -53,8 +53,8 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
     "auto.offset.reset" do not apply, and its "group.id" only names the output's offsets.
 
     With `new_schema`, it continues although a schema file has changed.  `partition_by` names the
-    levels of directories, such as "hour", "year,month,day" or "value.tenant,day".  `time_field`, such
-    as "value.at,value.sent_at", gives them their time in place of the record's timestamp.
+    levels of directories, such as "hour", "year,month,day" or "value.tenant,day".  `time_field`,
+    such as "value.at,value.sent_at", gives them their time in place of the record's timestamp.
     `columns`, such as "value.*,at=offset", writes flat rows.  `drop`, such as "value.email,key",
     keeps fields out of the output.  krc_replay_options in krc.h has the rest.
     """

@@ -237,6 +237,21 @@ tests:
             exp_annotations: {summary: "t-0 may have old records that are not archived"}
       - {alertname: KrcRecordsUnsafe, eval_time: 17m}
 
+  - name: KrcRecordsUnsafe with hourly files
+    interval: 1m
+    input_series:
+      - series: krc_sink_unsafe_age_seconds{topic="t",partition="0"}
+        values: 0+60x80
+      - series: krc_sink_commit_delay_seconds
+        values: 4500x80
+    alert_rule_test:
+      - {alertname: KrcRecordsUnsafe, eval_time: 74m}
+      - alertname: KrcRecordsUnsafe
+        eval_time: 76m
+        exp_alerts:
+          - exp_labels: {severity: critical, topic: t, partition: "0"}
+            exp_annotations: {summary: "t-0 may have old records that are not archived"}
+
   - name: KrcRestorePointOld
     interval: 1m
     input_series:

@@ -140,6 +140,7 @@ START_TEST(known_defaults)
         {"partition.assignment.strategy", "range,cooperative-sticky"},
         {"partition.by", "none"},
         {"partition.time.field", ""},
+        {"partition.values.max", "1000"},
         {"rebalance.sets", "false"},
         {"receive.buffer.bytes", "-1"},
         {"receive.message.max.bytes", "100000000"},
