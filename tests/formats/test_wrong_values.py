@@ -77,7 +77,8 @@ def test_a_field_that_gets_no_column(topic):
     json_of = topic.json({"properties": {"a": {}}, "patternProperties": {"^x": {"type": "string"}}})
     assert topic.write([json_of({"a": 1})]).replay("--portable", "-q") == ""
     topic.write([json_of({"a": 1}), json_of({"a": 1, "x1": "one"})])
-    assert "value.x1, first at offset 1 of partition 0, gets no" in topic.replay("--portable", "-q", status=3)
+    said = topic.replay("--portable", "-q", status=3)
+    assert "value.x1, first at offset 1 of partition 0, gets no column" in said
 
 
 def test_a_member_that_the_own_schema_allows(topic):

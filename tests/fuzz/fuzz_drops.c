@@ -6,7 +6,7 @@
 #include "output/decode/avro.h"
 #include "output/decode/dropping.h"
 #include "output/decode/field_finder.h"
-#include "output/drops.h"
+#include "output/fields/drops.h"
 #include "tests/fuzz/fuzz.h"
 #include "util/cleanup.h"
 

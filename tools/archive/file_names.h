@@ -41,7 +41,7 @@ enum krc_sorting {
 struct krc_naming {
     enum krc_name_pattern pattern;
     char extension[24]; /* ".jsonl.zst" */
-    /* There are directories NAME=VALUE (output/partitioning.h).  Only a writer knows the first NAME;
+    /* There are directories NAME=VALUE (output/fields/partitioning.h).  Only a writer knows the first NAME;
      * otherwise it is NULL. */
     bool has_levels;
     const char *first_level;

@@ -6,7 +6,7 @@
 
 #include "base/strbuf.h"
 #include "consumer/cluster_check.h"
-#include "output/column_list.h"
+#include "output/fields/column_list.h"
 #include "output/journal/journals.h"
 #include "output/selection.h"
 #include "output/sink.h"
@@ -184,6 +184,7 @@ static inline int krc_sink_next_record(struct krc_sink *sink, struct krc_item *i
                                                      struct krc_record *records, size_t count,
                                                      krc_error *error)
 {
+    static_assert((int)KRC_SLICE_RECORDS <= (int)KRC_DROPS_RECORDS_MAX);
     struct krc_drops *drops = sink->output->drops;
     return drops == NULL
                ? KRC_OK

@@ -5,7 +5,7 @@
 #define KRC_OUTPUT_PATH_CHECK_H
 
 #include "output/condition_check.h"
-#include "output/drops.h"
+#include "output/fields/drops.h"
 #include "output/selection.h"
 
 /*

@@ -7,7 +7,7 @@
 #include "output/columns/slice.h"
 #include "output/decode/decoder.h"
 #include "output/decode/field_finder.h"
-#include "output/partitioning.h"
+#include "output/fields/partitioning.h"
 
 struct krc_time_field;
 

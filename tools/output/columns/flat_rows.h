@@ -8,7 +8,7 @@
 #ifndef KRC_OUTPUT_COLUMNS_FLAT_ROWS_H
 #define KRC_OUTPUT_COLUMNS_FLAT_ROWS_H
 
-#include "output/column_list.h"
+#include "output/fields/column_list.h"
 #include "output/columns/rows.h"
 
 /* Starts zeroed, except for `list` and `nested`.  The nested rows are open, and their layout has the list's

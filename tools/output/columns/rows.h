@@ -6,7 +6,7 @@
 
 #include "output/columns/shredder.h"
 #include "output/columns/slice.h"
-#include "output/partitioning.h"
+#include "output/fields/partitioning.h"
 #include "output/schema/layout.h"
 
 /* The columns of a row.  A column of keys is followed by that of values, as in enum krc_record_field. */

@@ -5,11 +5,10 @@
 #ifndef KRC_OUTPUT_ENCODERS_ENCODER_H
 #define KRC_OUTPUT_ENCODERS_ENCODER_H
 
-#include <strings.h>
-
 #include "consumer/source/source.h"
 #include "output/columns/slice.h"
 #include "output/decode/decoded_record.h"
+#include "output/fields/column_list.h"
 #include "archive/spool.h"
 #include "output/targets/stream.h"
 
@@ -32,12 +31,6 @@ static inline bool krc_asks_for_compression(const krc_replay_options *options)
 {
     return options->compression != KRC_REPLAY_PLAIN &&
            options->compression != KRC_REPLAY_UNCOMPRESSED;
-}
-
-/* Whether the property partition.by has levels, which output/partitioning.h parses. */
-static inline bool krc_asks_for_directories(const krc_config *config)
-{
-    return strcasecmp(krc_config_text(config, "partition.by"), "none") != 0;
 }
 
 /* Returns the size that decides where whole files end.  It is known before anything is encoded. */

@@ -4,7 +4,7 @@
 #ifndef KRC_OUTPUT_ENCODERS_FLAT_JSON_H
 #define KRC_OUTPUT_ENCODERS_FLAT_JSON_H
 
-#include "output/column_list.h"
+#include "output/fields/column_list.h"
 
 /* The columns of one record.  Starts zeroed, and may be reused. */
 struct krc_flat_object {

@@ -1,7 +1,7 @@
 /*
  * Parses the list of columns, and has the rules that its formats share.
  */
-#include "output/column_list.h"
+#include "output/fields/column_list.h"
 
 #include <stdio.h>
 #include <strings.h>

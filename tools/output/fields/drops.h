@@ -4,14 +4,15 @@
  * They are removed from a record's bytes as soon as its conditions and its time field have been applied.
  * So encoders, spools and messages need no rule of their own.
  */
-#ifndef KRC_OUTPUT_DROPS_H
-#define KRC_OUTPUT_DROPS_H
+#ifndef KRC_OUTPUT_FIELDS_DROPS_H
+#define KRC_OUTPUT_FIELDS_DROPS_H
 
-#include "output/columns/slice.h"
 #include "output/decode/decoder.h"
 #include "output/decode/field_path.h"
 
 #define KRC_DROP_FLAG "--drop (record.drop)"
+
+enum { KRC_DROPS_RECORDS_MAX = 64 };
 
 struct krc_drops;
 
@@ -24,7 +25,7 @@ int krc_drops_new(struct krc_drops **drops, const struct krc_field_decoder_owner
 void krc_drops_free(struct krc_drops *drops);
 
 /*
- * Changes up to KRC_SLICE_RECORDS records, whose new bytes are in `room` until its next use.  A key or a
+ * Changes up to KRC_DROPS_RECORDS_MAX records, whose new bytes are in `room` until its next use.  A key or a
  * value that cannot be decoded is withheld, and reported.  Any thread may call it.
  */
 int krc_drops_apply(struct krc_drops *drops, const struct krc_topic_partition *place,

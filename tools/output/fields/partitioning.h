@@ -1,10 +1,13 @@
 /*
  * The property partition.by: the levels of directories between a topic's directory and its files.
  */
-#ifndef KRC_OUTPUT_PARTITIONING_H
-#define KRC_OUTPUT_PARTITIONING_H
+#ifndef KRC_OUTPUT_FIELDS_PARTITIONING_H
+#define KRC_OUTPUT_FIELDS_PARTITIONING_H
+
+#include <strings.h>
 
 #include "archive/file_names.h"
+#include "consumer/config/config.h"
 #include "output/decode/field_path.h"
 
 enum krc_directory_kind {
@@ -33,6 +36,12 @@ struct krc_partitioning {
     /* The spelling that an output stores.  All texts with the same meaning have the same one. */
     const char *text;
 };
+
+/* Returns whether the property has levels. */
+static inline bool krc_asks_for_directories(const krc_config *config)
+{
+    return strcasecmp(krc_config_text(config, "partition.by"), "none") != 0;
+}
 
 /* Parses the property.  `*partitioning` is NULL if it is "none".  Free it even after an error. */
 int krc_partitioning_new(struct krc_partitioning **partitioning, const krc_config *config,

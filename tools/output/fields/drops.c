@@ -1,7 +1,7 @@
 /*
  * Parses the paths of record.drop, and applies them to records.
  */
-#include "output/drops.h"
+#include "output/fields/drops.h"
 
 #include "output/decode/dropping.h"
 #include "output/decode/envelope.h"
@@ -276,7 +276,7 @@ int krc_drops_apply(struct krc_drops *d, const struct krc_topic_partition *place
     struct {
         struct krc_bytes *part;
         size_t start, end;
-    } changes[KRC_SLICE_RECORDS * (KRC_PATH_HEADERS + 1)], *change = changes;
+    } changes[KRC_DROPS_RECORDS_MAX * (KRC_PATH_HEADERS + 1)], *change = changes;
     krc_buffer_trim(room, KEPT_BYTES);
     room->len = 0;
     KRC_TRY(krc_buffer_reserve(room, 1, error)); /* an empty part is not null */

@@ -1,14 +1,11 @@
 /*
  * Parses the levels of partition.by, and gives them their stored spelling.
  */
-#include "output/partitioning.h"
+#include "output/fields/partitioning.h"
 
 #include <stdlib.h>
-#include <strings.h>
 
 #include "base/names.h"
-#include "consumer/config/config.h"
-#include "output/encoders/encoder.h"
 #include "util/cleanup.h"
 
 #define FLAG "--partition-by (partition.by)"

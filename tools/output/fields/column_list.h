@@ -1,14 +1,14 @@
 /*
  * The property replay.columns: the columns of a flat row, in Parquet and in JSON lines.
  */
-#ifndef KRC_OUTPUT_COLUMN_LIST_H
-#define KRC_OUTPUT_COLUMN_LIST_H
+#ifndef KRC_OUTPUT_FIELDS_COLUMN_LIST_H
+#define KRC_OUTPUT_FIELDS_COLUMN_LIST_H
 
 #include "base/strbuf.h"
 #include "output/decode/field_finder.h"
 #include "output/decode/unreadable.h"
-#include "output/drops.h"
-#include "output/partitioning.h"
+#include "output/fields/drops.h"
+#include "output/fields/partitioning.h"
 
 #define KRC_COLUMNS_FLAG "--columns (replay.columns)"
 
