@@ -2,6 +2,7 @@
 
 With CONTROL=1, pyarrow rewrites the files first, which shows whether a failure is krc's.
 """
+import functools
 import os
 import pickle
 import random
@@ -15,9 +16,11 @@ import pyarrow.parquet
 import pytest
 
 from logs import TIME, Record
+from tenants import NONE, PIECES
 from topics import Registry, Topic, aliased, array, decimal_type, enveloped, field, logical, record
 
 ENGINES = os.environ.get("ENGINES", "duckdb polars pyarrow spark4").split()
+SPARKS = [engine for engine in ENGINES if engine.startswith("spark")]
 PYTHONS = dict.fromkeys(["duckdb", "polars", "pyarrow"], sys.executable) | {
     "spark4": "build/spark/bin/python"}
 ID = "f0e1d2c3-b4a5-4697-8879-6a5b4c3d2e1f"
@@ -146,14 +149,32 @@ def tables(tmp_path_factory):
     return tables
 
 
-@pytest.fixture(scope="module", params=ENGINES)
-def reading(request, tables, tmp_path_factory):
-    engine, work = request.param, tmp_path_factory.mktemp("engine")
-    subprocess.run([os.path.abspath(PYTHONS.get(engine, "build/engines/bin/python")), "-B",
-                    Path(__file__).with_name("engines.py"), engine, "rows",
-                    *(directory for directory, _ in tables.values())],
-                   cwd=work, env=os.environ | {"TZ": "UTC"}, check=True, timeout=900)
-    return engine, dict(zip(tables, pickle.loads((work / "rows").read_bytes()), strict=True))
+@pytest.fixture(scope="module")
+def lake(tmp_path_factory):
+    """Flat rows, in directories by tenants with hostile names."""
+    names = [*PIECES, "Zürich 中", "a=b%c d/e", " a ", "%41", None, ""]
+    with Registry() as registry:
+        topic = Topic(tmp_path_factory.mktemp("lake"), registry)
+        write = topic.avro(record("R", tenant=["null", "string"], price=decimal_type(9, 2)))
+        topic.write([write({"tenant": name, "price": Decimal("1.25")}) for name in names])
+        topic.replay("--portable", "--columns=value.*,offset", "--partition-by=value.tenant,day")
+    return topic.out / "t", names
+
+
+@pytest.fixture(scope="module")
+def read(tables, lake, tmp_path_factory):
+    """Each engine starts only once."""
+    @functools.cache
+    def by(engine):
+        work = tmp_path_factory.mktemp("engine")
+        places = {case: directory for case, (directory, _) in tables.items()}
+        places |= {"lake": lake[0]} if engine in SPARKS else {}
+        subprocess.run([os.path.abspath(PYTHONS.get(engine, "build/engines/bin/python")), "-B",
+                        Path(__file__).with_name("engines.py"), engine, "rows", *places.values()],
+                       cwd=work, env=os.environ | {"TZ": "UTC", "LC_ALL": "C.UTF-8"}, check=True,
+                       timeout=900)
+        return dict(zip(places, pickle.loads((work / "rows").read_bytes()), strict=True))
+    return by
 
 
 def flat(value, name=""):
@@ -175,8 +196,9 @@ def as_in_pandas(value):
 
 
 @pytest.mark.parametrize("case", CASES)
-def test_the_default_read(tables, reading, case):
-    engine, rows = reading[0], reading[1][case]
+@pytest.mark.parametrize("engine", ENGINES)
+def test_the_default_read(tables, read, engine, case):
+    rows = read(engine)[case]
     assert isinstance(rows, list), rows
     rows = [flat(row) for row in sorted(rows, key=lambda row: (row["partition"], row["offset"]))]
     expected = [flat(value, ".value") for value in tables[case][1]]
@@ -186,3 +208,17 @@ def test_the_default_read(tables, reading, case):
         expected = [{name: as_in_pandas(it) for name, it in row.items()} for row in expected]
     assert [{k: v for k, v in row.items() if k.startswith(".value.")} for row in rows] == expected
     assert (rows[0][".topic"], rows[0][".timestamp"]) == ("t", datetime(2023, 11, 14, 22, 13, 20))
+
+
+@pytest.mark.parametrize("engine", SPARKS)
+def test_flat_rows_in_directories(lake, read, engine):
+    """test_levels.py has the other engines."""
+    rows = read(engine)["lake"]
+    assert isinstance(rows, list), rows
+    shown = dict.fromkeys([None, "", "__HIVE_DEFAULT_PARTITION__"], NONE)
+    # Only these are escaped beyond ASCII, and Spark takes each escaped byte for a character.
+    shown |= {name: name.encode().decode("latin-1") for name in "\x85\u2028\ufffe"}
+    assert sorted(rows, key=lambda row: row["offset"]) == [
+        {"value_tenant": name, "price": Decimal("1.25"), "offset": offset,
+         "tenant": shown.get(name, name), "dt": date(2023, 11, 14)}
+        for offset, name in enumerate(lake[1])]
