@@ -4,7 +4,7 @@
 # The scenarios with real brokers that neither .ci/run nor another target names.
 SLOW_SCENARIOS := years nights frameworks disasters standby restore-kills stress cluster elections \
                   truncations tiered stalls groups restore restore-policy changing gaps lookups metrics \
-                  refused secure kerberos pool advice views offsets decode segments
+                  refused secure kerberos pool advice views offsets decode segments takeover
 
 # Each part is quoted, because it may have arguments.  The longest ones come first.
 UNSAMPLED := 'check-s3 ONLY=-mone_broker' 'check-s3 ONLY=-mthree_brokers' check-mirror check-sanitized \
@@ -28,7 +28,8 @@ SAMPLED_PARTS = 'soak SEED=$(SLOW_SEED) SAMPLE=4 MINUTES=5' \
 .PHONY: slow-setup slow-programs
 slow-setup:
 	@scripts/setup && for use in brokers arch debezium fresh newest pictures; do scripts/setup $$use || exit; done
-slow-programs: shared-programs downloads $(CONFORMANCE_DRIVER) $(ENGINES)/installed $(BROKERS)/mirror/libs
+slow-programs: shared-programs downloads $(CONFORMANCE_DRIVER) $(ENGINES)/installed $(BROKERS)/mirror/libs \
+               $(BROKERS)/connect/libs
 
 # $(call run_parts,PARTS).  Most parts wait at times, so one more runs than there are processors.
 define run_parts

@@ -326,6 +326,10 @@ $(BROKERS)/streams/classes: $(BROKERS)/streams/libs tests/kafka/applications/Pay
 	@rm -rf $@
 	@javac $(QUICK_JVM) -Xlint:all -Werror -cp '$</*' -d $@ $(lastword $^)
 
+$(BROKERS)/parquet-avro/classes: $(BROKERS)/parquet-avro/libs tests/kafka/applications/AvroToParquet.java
+	@rm -rf $@
+	@javac $(QUICK_JVM) -proc:none -cp '$</*' -d $@ $(lastword $^)
+
 $(BROKERS)/lag/agent.jar: $(BROKERS)/lag/libs tests/kafka/lag/Lag.java tests/kafka/lag/manifest
 	@javac $(QUICK_JVM) -Xlint:all -Werror -cp '$</*' -d $(@D) tests/kafka/lag/Lag.java
 	@jar cfm $@ tests/kafka/lag/manifest -C $(@D) Lag.class
@@ -387,6 +391,7 @@ check-translate: $(BUILD)/krc $(ARCHIVE) $(TRANSLATE_NEEDS) $(RESUMED_NEEDS) ## 
 	@$(BROKER_RUN) translate resumed
 check-brokers: $(if $(filter resumed,$(SCENARIOS)),$(RESUMED_NEEDS))
 check-brokers: $(if $(filter translate,$(SCENARIOS)),$(TRANSLATE_NEEDS))
+check-brokers: $(if $(filter takeover,$(SCENARIOS)),$(SPARK)/installed $(BROKERS)/connect/libs $(BROKERS)/parquet-avro/classes)
 
 # ---- Other machines ------------------------------------------------------------------------------
 

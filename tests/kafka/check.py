@@ -55,11 +55,12 @@ from versions import check_versions
 from views import check_views
 
 
-def check_years():
-    """It needs boto3 and librdkafka."""
-    environment = {**os.environ, "PYTHONPATH": "tests/s3", "MINIO": "build/minio/bin/minio"}
-    years = start("build/judges/bin/python", "-B", "tests/kafka/years.py", env=environment)
-    check("years", years.wait() or None)
+def check_with_bucket(script):
+    """Runs a scenario that needs MinIO, boto3 and librdkafka."""
+    paths = "tests/s3:tests/formats:tests/tooling"
+    environment = {**os.environ, "PYTHONPATH": paths, "MINIO": "build/minio/bin/minio"}
+    process = start("build/judges/bin/python", "-B", f"tests/kafka/{script}", env=environment)
+    check(script, process.wait() or None)
 
 
 def check_with_package(script):
@@ -109,7 +110,8 @@ SCENARIOS = {
     "disasters": check_disasters,
     "drill": check_drill,
     "nights": check_nights,
-    "years": check_years,
+    "years": lambda: check_with_bucket("years.py"),
+    "takeover": lambda: check_with_bucket("takeover.py"),
     "python": check_python,
     "sql": check_sql,
     "frameworks": lambda: check_with_package("frameworks/scenario.py"),
@@ -126,7 +128,7 @@ SCENARIOS = {
     "static": check_static,
 }
 ON_REQUEST = ("versions", "mirror", "rolling", "cutover", "mature",
-              "translate", "static", "restore-settings", "resumed")
+              "translate", "static", "restore-settings", "resumed", "takeover")
 DEFAULT = [name for name in SCENARIOS if name not in ON_REQUEST]
 
 

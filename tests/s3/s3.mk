@@ -58,7 +58,7 @@ $(S3_CONSUMERS): tests/s3/consumer.c $(BUILD)/libkrc.a
 	@mkdir -p $(@D)
 	$(Q)$(CC) -std=c23 -Iinclude $(WARN) $(if $(filter consumer,$(@F)),-DUSE_ARCHIVES) $(ALL_LDFLAGS) $^ -o $@ $(LIBS)
 
-check-brokers: $(if $(filter years lookups,$(or $(SCENARIOS),years)),$(MINIO) $(JUDGES)/installed-s3)
+check-brokers: $(if $(filter years lookups takeover,$(or $(SCENARIOS),years)),$(MINIO) $(JUDGES)/installed-s3)
 
 # It needs MinIO and boto3, too.
 include tests/conformance/conformance.mk

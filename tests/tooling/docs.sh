@@ -15,6 +15,7 @@ for page in README.md docs/*/*.md docs/consume/service-c.md#keep-offsets-in-your
     [ "$page" != docs/archive/query.md ] || continue # it needs DuckDB: make check-formats runs it
     [ "$page" != docs/consume/confluent.md ] || continue # make check-confluent runs it
     [ "$page" != docs/consume/recipes.md ] || continue # the scenario sql runs it
+    [ "$page" != docs/archive/kafka-connect.md ] || continue # the scenario takeover runs it
     ! grep -q "\"${page}[\"#]" tests/kafka/pages.py || continue # it needs a cluster
     python3 -B tests/tooling/docs.py "$KRC" "$page" >"$dir/out" 2>&1
     same "$page" 0 $?
