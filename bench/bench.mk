@@ -52,7 +52,7 @@ $B/krc_reader-before: $B/krc_reader.o
 
 # Each target bench-NAME prints its results.  RESULTS.md has those of the jobs that users compare, which
 # are listed here; such a target appends its sections to BENCH_APPEND.  The manual cites the others.
-BENCH_PARTS := headlines programs workers size sql bad-records decoding calls habits latency distance tiered connect archives files fields restore backup
+BENCH_PARTS := headlines programs workers size sql bad-records decoding calls habits latency distance tiered connect archives files fields lakes restore backup
 BENCH_OUT = $(if $(BENCH_APPEND),>>$(BENCH_APPEND))
 BENCH_PYTHON = BUILD=$(BUILD) BROKERS=$(BROKERS) PYTHONPATH=$(BUILD)/python:$(PEERS)/wheel:tests/kafka \
                PYTHONPYCACHEPREFIX=$(abspath $B)/pycache python3 -B
@@ -156,6 +156,10 @@ bench-compacted: $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes judges ## 
 .PHONY: bench-fields
 bench-fields: $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes judges ## --where and --columns, beside kcat, jq and DuckDB
 	@BUILD=$(BUILD) BROKERS=$(BROKERS) $(JUDGES)/bin/python -B bench/fields.py $(BENCH_OUT)
+
+.PHONY: bench-lakes
+bench-lakes: $B/measure $(BUILD)/krc judges ## what --columns, --drop and --partition-by add to Parquet
+	@BUILD=$(BUILD) $(JUDGES)/bin/python -B bench/lakes.py $(BENCH_OUT)
 
 .PHONY: bench-unread
 bench-unread: $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes judges ## a migration with ten million unread records

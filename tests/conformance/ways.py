@@ -37,7 +37,7 @@ class Way(Named):
     job: str  # replay, backup, read; table is krc.read in Python, and sql is krc.sql
     interface: str  # command, c, python; c-list is krc_replay with a list of partitions
     target: str  # directory, sqlite, bucket, stdout
-    format: str  # jsonl, parquet, levels, segments, rows, values
+    format: str  # jsonl, parquet, flat, levels, segments, rows, values
     role: str  # alone, member
 
     @property
@@ -47,7 +47,7 @@ class Way(Named):
     @property
     def commits_rarely(self):
         """Its output shows a follower's records only after minutes, or at the end."""
-        return self.matches("parquet, levels, bucket, backup")
+        return self.matches("parquet, flat, levels, bucket, backup")
 
 
 def ways(job, interfaces, outputs, roles="alone member"):
@@ -64,6 +64,7 @@ WAYS = [
         "directory/jsonl directory/parquet sqlite/rows bucket/jsonl bucket/parquet",
     ),
     *ways("replay", "command c python", "directory/levels bucket/levels"),
+    *ways("replay", "command python", "directory/flat bucket/flat"),
     *ways("backup", "command c python", "directory/segments", "alone"),
     *ways("backup", "command c python", "bucket/segments"),
     *ways("read", "command c python", "stdout/values"),
@@ -163,13 +164,17 @@ def command_line(way, options, topics, to, properties):
     if way.format == "levels":
         # A field of the data would be sampled first, and that fetch would take a row's moment.
         properties["partition.by"] = "shard=partition,year,month,day,hour"
+    if way.format == "flat":
+        properties["replay.columns"] = "partition,offset,value"
+        properties["record.drop"] = "key,headers.user"
+        properties["record.filter.check.paths"] = "false"  # for the same reason
     if way.interface == "command":
         return [BUILD / "krc", way.job, *flags(way, options, topics, to, properties)]
     switches = {
         "follow": options.follow,
         "join": joins(way, options),
         "new-history": options.new_history,
-        "parquet": way.format == "parquet",
+        "parquet": way.matches("parquet, flat"),
         "list": way.interface == "c-list",
         "relative": isinstance(options.start, Time) and options.start.is_relative,
     }
@@ -203,7 +208,7 @@ def flags(way, options, topics, to, properties):
         yield from ("--to", to)
         if options.follow:
             yield "--follow"
-    if way.format == "parquet":
+    if way.matches("parquet, flat"):
         yield from ("--format", "parquet")
     if options.new_history:
         yield "--new-history"

@@ -44,6 +44,7 @@ RESTORE = f"restore {ONLINE} --map-topic t=new --execute -q"
 FIXTURE = Path("tests/data/fixtures/kafka-4.3.1").resolve()
 TYPED = Path("tests/data/decode").resolve()
 AVRO = f"-d {TYPED}/logs -t orders --decode key=q,value=avro:{TYPED}/order.avsc"
+FLAT = "--columns offset,value.*,again=value.item,value_error --drop key,value.price"
 TLS = "-X security.protocol=SSL -X ssl.truststore.location=../cert.pem"
 SCRAM = ("-X security.protocol=SASL_PLAINTEXT -X sasl.mechanism=SCRAM-SHA-256 "
          "-X sasl.username=user -X sasl.password=pencil")
@@ -64,6 +65,8 @@ COMMANDS = {
     "sqlite": Command(TABLE),
     "parquet": Command(f"{REPLAY} --format parquet {SMALL}"),
     "parquet-avro": Command(f"replay {AVRO} --to disk/to --format parquet --compress gzip"),
+    "flat-parquet": Command(f"replay {AVRO} --to disk/to --format parquet {FLAT}"),
+    "flat-lines": Command(f"replay {AVRO} --to disk/to {FLAT}"),
     "parquet-spool": Command(f"{FOLDER} --format parquet --jobs 2 -X spool.memory.bytes=0"),
     "filter": Command(f"{REPLAY} --grep 1 {SMALL}"),
     "hours": Command(f"{REPLAY} --partition-by hour --compress zstd {SMALL}"),
