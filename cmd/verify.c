@@ -296,6 +296,9 @@ static int check(void *arg)
         return cmd_usage(
             "verify: uses no stored offsets: leave out the properties offset.store.file "
             "and group.id");
+    const char *dropped = krc_config_get(source->config, "record.drop");
+    if (v->options.dump >= KRC_DUMP_RECORDS && dropped != NULL && *dropped != '\0')
+        return cmd_usage("verify: --records cannot apply record.drop: leave out one of the two");
     int status = cmd_source_check(source, "verify"); /* it needs all files of an archive: */
     return status == CMD_DONE ? cmd_configure(source->config, "archive.start.ms", "0") : status;
 }

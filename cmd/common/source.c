@@ -439,6 +439,15 @@ const struct cmd_flag cmd_reading_flags[] = {
     {0},
 };
 
+/* A shell variable that is not set must not let all fields through. */
+static int set_output_option(void *target, const struct cmd_flag *flag, const char *typed,
+                             char *value)
+{
+    if ((strcmp(flag->name, "drop") == 0 || strcmp(flag->name, "columns") == 0) && *value == '\0')
+        return cmd_usage("--%s is empty: give it %s, or leave it out", flag->name, flag->value);
+    return cmd_set_property(target, flag, typed, value);
+}
+
 /* A property's texts begin with its name. */
 #define PROPERTY(group, meaning, texts, ...) texts
 #define OUTPUT_FLAG(row, name, value, commands, help, ...)               \
@@ -446,7 +455,9 @@ const struct cmd_flag cmd_reading_flags[] = {
      name,                                                               \
      sizeof(value) > 1 ? (value) : NULL,                                 \
      help,                                                               \
-     CONFIG(row),                                                        \
+     .set = set_output_option,                                           \
+     AT(config),                                                         \
+     .property = row,                                                    \
      .repeat = sizeof(value) > 1 ? CMD_REPEAT_REFUSED : CMD_REPEAT_SETS, \
      .only_in = commands},
 

@@ -31,6 +31,11 @@ def test_an_ambiguous_abbreviation_executes_nothing(s):
     assert "--exclude, --execute" in plan(s, "--ex", status=2)
 
 
+def test_a_restore_does_not_ignore_dropped_fields(s):
+    s.back_up()
+    assert "cannot apply record.drop" in plan(s, "-Xrecord.drop=key", status=1)
+
+
 def test_a_drill_leaves_the_groups_alone(s):
     s.cluster.commit(A0, 1)
     s.back_up()

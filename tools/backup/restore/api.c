@@ -198,6 +198,10 @@ static int plan(krc_restore *r)
         return krc_fail(r->error, KRC_E_STATE,
                         "a restore writes to a cluster: set bootstrap.servers, and do not set "
                         "offset.store.file");
+    if (*krc_config_text(r->admin->config, "record.drop") != '\0')
+        return krc_fail(r->error, KRC_E_INVALID,
+                        "a restore writes whole records, so it cannot apply record.drop: remove "
+                        "the property");
     if (r->follows && krc_option_text(r->options, KRC_OPTION_STORE) == NULL)
         return krc_fail(r->error, KRC_E_INVALID, "%s needs %s, which records what was restored",
                         krc_option_label(r->options, KRC_OPTION_STANDBY),
