@@ -204,6 +204,17 @@ def test_only_a_listed_field_can_be_missing(topic):
     assert "value.extra" in replay(topic, "parquet", "value.*", to="all", status=3)
 
 
+def test_an_undeclared_member_may_be_listed_beside_its_star(topic):
+    schema = {"properties": {"user": {"properties": {"id": STRING}}}}
+    (file := topic.work / "s.json").write_text(json.dumps(schema))
+    topic.type = f"json:{file}"
+    topic.write([b'{"user":{"id":"1","email":"b"},"email":"a"}'])
+    assert "no column" not in replay(topic, "parquet", "value.*,value.email,own=value.user.email")
+    assert rows_in(topic.out) == [{"user": {"id": "1"}, "email": "a", "own": "b"}]
+    said = replay(topic, "parquet", "value.*,value.email", status=3, to="other")
+    assert "value.user.email" in said
+
+
 @FORMATS
 def test_a_star_follows_the_schema_and_a_later_clash_renames_the_member(topic, format):
     first = topic.avro(record("R", id="int"))({"id": 1})

@@ -19,7 +19,7 @@ from logs import KRC, TIME, Record, krc, write_log
 from messages import PROTO, All, fill
 from random_avro import Schemas
 from test_fields import random_value
-from topics import array, enveloped, field, record
+from topics import aliased, array, enveloped, field, record
 
 SEED = int(os.environ.get("SEED", "1"))
 MARKER = "s3cr3t-marker"
@@ -202,6 +202,36 @@ def test_a_renamed_avro_field_is_dropped_by_its_alias(topic):
     assert MARKER not in str(lines("-d", topic.logs, *topic.decode, "--drop", "value.email"))
 
 
+def test_the_former_name_of_an_avro_field_must_be_listed(topic):
+    old = topic.avro(record("R", all=array(record("C", id="int", email="string"))))
+    topic.avro(aliased(record("R", each=array(record("C", email="string"))), each=["all"]))
+    topic.write([old({"all": [{"id": 1, "email": MARKER}]})])
+    flags = "--drop", "value.each[].email"
+    assert "add value.all[].email to --drop" in topic.replay(*flags, status=1)
+    assert lines("-d", topic.logs, *topic.decode, *flags, status=1) == []
+    topic.replay("--drop", "value.each[].email,value.all[].email")
+    assert_no_marker(topic.out)
+
+
+def test_a_renamed_field_of_protobuf_stops_an_output_until_it_is_listed(topic):
+    def run(*flags, status=0):
+        words = "-d", topic.logs, *topic.decode, "--to", topic.out, "--drop", *flags
+        return krc("replay", *words, status=status).stderr
+
+    first = topic.protobuf("message R { string email = 1; string name = 2; }")
+    renumbered = topic.protobuf("message R { string name = 1; }")
+    values = [first(field(1, MARKER.encode())), renumbered(field(1, b"Ann"))]
+    topic.write(values)
+    run("value.email")
+    renamed = topic.protobuf("message R { string mail = 1; string name = 2; }")
+    topic.write([*values, renamed(field(1, MARKER.encode()))])
+    assert b"add value.mail to --drop" in run("value.email", status=1)
+    run("value.email,value.mail")
+    assert_no_marker(topic.out)
+    got = (topic.out / "t-0.jsonl").read_text().splitlines()
+    assert [json.loads(line)["value"] for line in got] == [{}, {"name": "Ann"}, {}]
+
+
 def test_conditions_and_time_fields_may_use_a_dropped_field(tmp_path):
     values = [{"id": i, "born": f"200{i}-01-02"} for i in range(3)]
     logs = write_log(tmp_path / "logs", [Record(json.dumps(v).encode()) for v in values])
@@ -379,6 +409,8 @@ def people(tmp_path):
         ("--drop headers.who", "no record and no schema has the path headers.who"),
         ("--drop value.all.n", "write [] after an array"),
         ("--drop value.all[0].n", "write [], which"),
+        ("--drop=", "--drop is empty"),
+        ("--columns=", "--columns is empty"),
         ("--drop value", "tombstone"),
         ("--drop value.*", "name each field"),
         ("--drop offset", "only key, headers.NAME"),
@@ -402,6 +434,32 @@ def test_a_mistake_is_refused_before_anything_is_written(people, tmp_path, flags
 def test_read_prints_nothing_if_a_path_is_misspelt(people):
     assert krc("read", "-d", people, "--drop", "value.emial", status=2).stdout == b""
     assert len(lines("-d", people, "--drop", "value.rare,value.all[].n", "-c1")) == 1
+
+
+@pytest.mark.parametrize(
+    "values, said",
+    [
+        ([], b"no records or schemas yet"),
+        ([None], b"no records or schemas yet"),
+        ([b'{"user":{"email":"a"}}', *[None] * 150], b"no record and no schema has"),
+        ([b'{"user":{"email":"a"}}', *[b'{"user":null}'] * 150], b"no record and no schema has"),
+    ],
+)
+def test_a_misspelt_path_does_not_pass_for_lack_of_records(tmp_path, values, said):
+    logs = write_log(tmp_path / "logs", [*map(Record, values)], per_batch=10)
+    words = "replay", "-d", logs, "--to", tmp_path / "out", "--drop"
+    assert said in krc(*words, "value.user.emial", status=2).stderr
+    krc(*words, "value.user.email", *[UNCHECKED] * (len(values) < 2))
+
+
+def test_a_path_passes_if_it_only_meets_nulls_or_an_empty_topic_has_its_schema(topic):
+    topic.write([b'{"before":null}']).replay("--drop", "value.before.email")
+    topic.avro(record("R", email="string"))
+    topic.write([]).replay("--drop", "value.email", to="empty")
+
+
+def test_verify_does_not_print_dropped_fields(people):
+    assert krc("verify", people, "--records", "-Xrecord.drop=value.email", status=2).stdout == b""
 
 
 def test_a_path_of_any_version_of_the_schema_passes(topic):

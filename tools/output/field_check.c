@@ -31,6 +31,16 @@ static uint64_t doubted_paths(const struct krc_field_check *c)
     return unproven_paths(c) & (c->sightings.absent | c->undeclared);
 }
 
+/* Nothing speaks against such a path of --drop, but its field would get through later. */
+static uint64_t untested_paths(const struct krc_field_check *c)
+{
+    uint64_t untested = c->columns == NULL ? unproven_paths(c) : 0;
+    KRC_KEY_AND_VALUE (which)
+        if (c->has_readable[which])
+            untested &= ~c->paths->of_root[which];
+    return untested;
+}
+
 static uint64_t stars_without_schema(const struct krc_field_check *c)
 {
     return c->needs_schemas ? c->paths->stars & ~c->with_members : 0;
@@ -78,6 +88,20 @@ int krc_field_check_versions(struct krc_field_check *c, struct krc_field_decoder
 
 /* ---- Records --------------------------------------------------------------------------------- */
 
+/* In Parquet, a star stands only for the members that the record's schema declares. */
+static bool is_member_declared(const struct krc_described *schema, const struct krc_path *star,
+                               struct krc_bytes name)
+{
+    struct krc_path_step steps[KRC_PATH_STEPS_MAX + 1];
+    struct declaration d = {};
+    for (int i = 0; i < star->count; i++)
+        steps[i] = star->steps[i];
+    steps[star->count] = (struct krc_path_step){name, KRC_STEP_MEMBER};
+    krc_each_type_at(schema, &(struct krc_path){.count = star->count + 1, .steps = steps},
+                     note_declaration, &d);
+    return d.is_declared;
+}
+
 /* The sample still has its dropped fields.  A member that another column shares only with such a field
  * does not clash. */
 static int look_for_clash(struct krc_field_check *c, struct krc_field_finder *finder,
@@ -89,10 +113,16 @@ static int look_for_clash(struct krc_field_check *c, struct krc_field_finder *fi
     int clashes = krc_flat_object_fill(o, list, finder, error);
     if (clashes <= 0)
         return clashes;
+    KRC_AUTO(krc_described_free) struct krc_described key = {}, value = {};
+    KRC_TRY(krc_describe_schema(&key, &finder->found.parts[KRC_RECORD_KEY].schema, error));
+    KRC_TRY(krc_describe_schema(&value, &finder->found.parts[KRC_RECORD_VALUE].schema, error));
     for (const struct krc_flat_name *n = o->names; n < o->names + o->count; n++) {
         const struct krc_bytes name = n->first_name.data != NULL ? n->first_name : n->name;
+        const struct krc_path *path = krc_path_of_column(list, n->of);
         if (!n->is_member ||
-            krc_drops_find(list->drops, krc_path_of_column(list, n->of), &name) == NULL)
+            (krc_drops_find(list->drops, path, &name) == NULL &&
+             (!c->needs_schemas ||
+              is_member_declared(path->root == KRC_PATH_KEY ? &key : &value, path, name))))
             o->names[kept++] = (struct krc_flat_name){name, n->of, .is_member = n->is_member};
     }
     KRC_TRY(krc_rename_clashes(list, o->names, kept, &o->arena, error));
@@ -154,7 +184,7 @@ static bool is_blind_to(const struct krc_field_check *c, enum krc_record_field w
     return c->why_unreadable[which][0] != '\0' && !c->has_readable[which];
 }
 
-bool krc_field_check_is_blind(const struct krc_field_check *c)
+static bool is_blind(const struct krc_field_check *c)
 {
     return is_blind_to(c, KRC_RECORD_KEY) || is_blind_to(c, KRC_RECORD_VALUE);
 }
@@ -166,7 +196,12 @@ bool krc_field_check_is_proven(const struct krc_field_check *c)
 
 bool krc_field_check_is_settled(const struct krc_field_check *c)
 {
-    return doubted_paths(c) == 0 && !krc_field_check_is_blind(c);
+    return (c->columns == NULL ? unproven_paths(c) : doubted_paths(c)) == 0 && !is_blind(c);
+}
+
+bool krc_field_check_needs_all_records(const struct krc_field_check *c)
+{
+    return doubted_paths(c) != 0 && !is_blind(c);
 }
 
 int krc_field_check_refuse(const struct krc_field_check *c, krc_error *error)
@@ -187,6 +222,12 @@ int krc_field_check_refuse(const struct krc_field_check *c, krc_error *error)
             "write [] after an array; krc read -J -c 1 shows a record; if the path is "
             "right, add " ESCAPE,
             c->paths->list[i].text, flag);
+    KRC_EACH_PATH (i, untested_paths(c))
+        return krc_fail(error, KRC_E_INVALID,
+                        "there are no records or schemas yet to check the path %.200s of --drop, "
+                        "and a misspelt one would let its field through: start again when there "
+                        "are some; if the path is right, add " ESCAPE,
+                        c->paths->list[i].text);
     KRC_EACH_PATH (i, stars_without_schema(c) & c->with_value)
         return krc_fail(
             error, KRC_E_INVALID,

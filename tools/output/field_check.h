@@ -40,11 +40,11 @@ int krc_field_check_versions(struct krc_field_check *check, struct krc_field_dec
 /* Returns whether each path has been seen. */
 bool krc_field_check_is_proven(const struct krc_field_check *check);
 
-/* Returns whether nothing that was added speaks against a path. */
+/* Returns whether more records need not be read.  A path of --drop must have been seen for that. */
 bool krc_field_check_is_settled(const struct krc_field_check *check);
 
-/* Returns whether some key or value was needed, and none could be read. */
-bool krc_field_check_is_blind(const struct krc_field_check *check);
+/* Returns whether readable records lack a path, which a rare record may still have. */
+bool krc_field_check_needs_all_records(const struct krc_field_check *check);
 
 /* Fails with KRC_E_INVALID if what was added shows a mistake. */
 int krc_field_check_refuse(const struct krc_field_check *check, krc_error *error) KRC_MUST_USE;

@@ -40,7 +40,7 @@ struct path_check {
     struct krc_field_check *fields;
     bool stops_when_settled;                             /* in a scan for `fields` */
     enum { SEE_PATHS, JUDGE_TEXTS, SETTLE_DOUBTS } goal; /* of a scan for conditions */
-    bool has_decoder_failed;
+    bool has_logs, has_decoder_failed;
 };
 
 static void ignore_note(void *arg, enum krc_kind kind, const char *topic, const char *text)
@@ -94,7 +94,7 @@ static int examine_directory(struct path_check *c, krc_error *error)
                              : krc_time_sample_add(&c->times, &c->finder, error);
 }
 
-/* A rare field is looked for in all records, but a readable record only in those of a first commit. */
+/* A rare field is looked for in all records, but anything else only in those of a first commit. */
 static int examine_fields(struct path_check *c, krc_error *error)
 {
     int is_selected = c->stops_when_settled ? 0 : is_written(c, error);
@@ -102,7 +102,7 @@ static int examine_fields(struct path_check *c, krc_error *error)
     KRC_TRY(krc_field_check_record(c->fields, &c->finder, is_selected, error));
     if (!c->stops_when_settled)
         return 0;
-    if (krc_field_check_is_blind(c->fields))
+    if (!krc_field_check_needs_all_records(c->fields))
         c->bytes_left -= (int64_t)krc_record_size(c->finder.record);
     return krc_field_check_is_settled(c->fields);
 }
@@ -313,6 +313,7 @@ static int open_check(struct path_check *c, const krc_config *source, krc_error 
     KRC_TRY(krc_field_decoder_use_store(c->decoder, NULL, error));
     KRC_TRY(krc_open_own_consumer(&c->scan.handle, source, error));
     KRC_TRY(list_logs(c, error));
+    c->has_logs = true; /* even if a pattern matches none yet */
     return krc_selection_new(&c->selection, &owner, c->decoder, error);
 }
 
@@ -328,7 +329,7 @@ static void close_check(struct path_check *c)
 
 static bool is_verdict_or_fatal(const struct path_check *c, int rc)
 {
-    return (rc == KRC_E_INVALID && c->count > 0) || rc == KRC_E_NOMEM || rc == KRC_E_INTERRUPTED;
+    return (rc == KRC_E_INVALID && c->has_logs) || rc == KRC_E_NOMEM || rc == KRC_E_INTERRUPTED;
 }
 
 /* ---- Outputs --------------------------------------------------------------------------------- */

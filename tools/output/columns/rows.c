@@ -147,6 +147,8 @@ struct field_to_put {
 static inline int shred_field(struct krc_rows *r, const struct field_to_put *f, krc_error *error)
 {
     enum { CELLS_MAX = 1 << 28 }; /* readers need memory for each null */
+    r->shredder.listed = r->layout.listed;
+    r->shredder.which = f->which;
     krc_shredder_begin(&r->shredder, &r->routes[f->which],
                        r->at[KRC_AT_FIELDS + f->which]->rows + f->i, f->bytes.len,
                        r->is_dense ? krc_decoded_max(f->bytes.len) : CELLS_MAX);

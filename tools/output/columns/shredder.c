@@ -431,6 +431,31 @@ static bool has_whole_record(const struct krc_column *column)
     return column->type.kind == KRC_TYPE_JSON;
 }
 
+/* Returns whether the first `count` steps of a path lead to a column.  They may name an envelope's payload
+ * first. */
+static bool leads_to_column(const struct krc_path *path, int count, const struct krc_column *c)
+{
+    if (c->parent->parent == NULL)
+        return count == 0 || (count == 1 && krc_bytes_are(path->steps->name, "payload"));
+    return count > 0 && c->parent->type.kind == KRC_TYPE_RECORD &&
+           path->steps[count - 1].index == KRC_STEP_MEMBER &&
+           krc_bytes_are(path->steps[count - 1].name, krc_field_name_of(&c->type)) &&
+           leads_to_column(path, count - 1, c->parent);
+}
+
+static bool has_own_column(const struct krc_shredder *s, const struct krc_column *record,
+                           struct krc_bytes name)
+{
+    KRC_EACH_PATH (i, s->listed != NULL ? s->listed->of_root[s->which] : 0) {
+        const struct krc_path *path = &s->listed->list[i];
+        if (path->count > 0 && path->steps[path->count - 1].index == KRC_STEP_MEMBER &&
+            krc_bytes_compare(path->steps[path->count - 1].name, name) == 0 &&
+            leads_to_column(path, path->count - 1, record))
+            return true;
+    }
+    return false;
+}
+
 /* Such a field is missing only from a record whose members are all wanted. */
 static void note_undeclared(struct krc_visitor *visitor, struct krc_bytes name)
 {
@@ -442,7 +467,9 @@ static void note_undeclared(struct krc_visitor *visitor, struct krc_bytes name)
     }
     const struct krc_column *record =
         s->top->route != NULL ? s->top->route->column : s->routes->column;
-    bool is_wanted = s->whole.depth > 0 ? s->whole.leaf != NULL : record->type.use == KRC_ALL_USED;
+    bool is_wanted = s->whole.depth > 0
+                         ? s->whole.leaf != NULL
+                         : record->type.use == KRC_ALL_USED && !has_own_column(s, record, name);
     if (is_wanted && s->first_undeclared.buffer.len == 0 && s->whole.depth == 0) {
         build_path(&s->first_undeclared, record);
         build_step(&s->first_undeclared, name);

@@ -8,6 +8,7 @@
 #include "base/strbuf.h"
 #include "output/columns/route.h"
 #include "output/decode/decoder.h"
+#include "output/decode/field_path.h"
 #include "output/decode/json_printer.h"
 
 /* Splits decoded values into columns.  Zero the struct once, and reuse it for each value. */
@@ -25,6 +26,9 @@ struct krc_shredder {
     bool misses_field;
     /* The path of the first such field of all values, or an empty text.  Protobuf gives none. */
     struct krc_strbuf first_undeclared;
+    /* Set these for each value: the paths of replay.columns, or NULL; and what the value is. */
+    const struct krc_paths *listed;
+    enum krc_record_field which;
 
     /* private */
     struct krc_column_routes *routes;

@@ -262,7 +262,7 @@ static bool has_subject(const struct krc_field_decoder *d, const struct krc_deco
     return shape != &krc_any_json && !shape->is_of_envelope;
 }
 
-int krc_field_decoder_list_versions(struct krc_field_decoder *d, enum krc_record_field which,
+int krc_field_decoder_find_versions(struct krc_field_decoder *d, enum krc_record_field which,
                                     const char *topic, const struct krc_writer_schema *usual,
                                     struct krc_versions *versions, krc_error *error)
 {
@@ -278,9 +278,17 @@ int krc_field_decoder_list_versions(struct krc_field_decoder *d, enum krc_record
         return krc_fail_nomem(error, sizeof type);
     struct krc_schema_query query = {NULL, topic, which == KRC_RECORD_KEY,
                                      .format = rule->row->format};
-    int rc = krc_versions_list(versions, d->catalog, query,
-                               type.kind == KRC_TYPE_RECORD ? type.record : NULL, error);
-    if (rc == 0 && usual != NULL) {
+    return krc_versions_list(versions, d->catalog, query,
+                             type.kind == KRC_TYPE_RECORD ? type.record : NULL, error);
+}
+
+int krc_field_decoder_list_versions(struct krc_field_decoder *d, enum krc_record_field which,
+                                    const char *topic, const struct krc_writer_schema *usual,
+                                    struct krc_versions *versions, krc_error *error)
+{
+    int rc = krc_field_decoder_find_versions(d, which, topic, usual, versions, error);
+    if (rc == 0 && usual != NULL &&
+        has_subject(d, which == KRC_RECORD_KEY ? &d->key : &d->value, usual)) {
         krc_error_in(error,
                      "the columns of \"%s\" begin with the schemas of its first records, because "
                      "their other versions are not known",

@@ -94,6 +94,11 @@ int krc_field_decoder_prepare(struct krc_field_decoder *decoder, const char *top
 
 /* Lists the registry's versions of the subject that the schema `usual` belongs to.  `usual` may be
  * NULL. */
+int krc_field_decoder_find_versions(struct krc_field_decoder *decoder, enum krc_record_field which,
+                                    const char *topic, const struct krc_writer_schema *usual,
+                                    struct krc_versions *versions, krc_error *error) KRC_MUST_USE;
+
+/* The same for choosing columns, with a note if the versions are not known. */
 int krc_field_decoder_list_versions(struct krc_field_decoder *decoder, enum krc_record_field which,
                                     const char *topic, const struct krc_writer_schema *usual,
                                     struct krc_versions *versions, krc_error *error) KRC_MUST_USE;

@@ -16,6 +16,7 @@ struct krc_dropping {
     struct krc_buffer *out; /* gets the new bytes at its end */
     const char *topic;
     struct krc_envelopes *envelopes;
+    struct krc_writer_schema schema; /* a result, for Avro and Protobuf */
 };
 
 /* These functions read the rest of `d`, which needs no visitor, and fail it if the data is not valid. */
@@ -42,6 +43,17 @@ static inline uint64_t krc_drop_enter_branch(struct krc_drop_cursor *c, uint64_t
 {
     uint64_t entered = krc_drop_enter(c, set, krc_bytes_of(name));
     return entered | krc_drop_enter(c, set & ~entered, krc_bytes_of(krc_short_name(name)));
+}
+
+/* Like krc_drop_enter, for a member of a record or of a union. */
+static inline uint64_t krc_drop_enter_type(struct krc_drop_cursor *c, uint64_t set,
+                                           const struct krc_type *member)
+{
+    const char *name = member->renamed_from != NULL ? member->renamed_from : member->name;
+    if (member->is_branch)
+        return krc_drop_enter_branch(c, set, name);
+    uint64_t entered = krc_drop_enter(c, set, krc_bytes_of(name));
+    return entered | krc_drop_enter_aliases(c, set & ~entered, member->aliases);
 }
 
 /* ---- Data that cannot be decoded ------------------------------------------------------------- */

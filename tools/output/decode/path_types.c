@@ -72,7 +72,7 @@ int krc_each_known_schema(struct krc_field_decoder *decoder, enum krc_record_fie
     KRC_AUTO(krc_described_free) struct krc_described named = {}; /* names a Protobuf message */
     KRC_TRY(krc_describe_schema(&named, usual, error));
     struct krc_versions versions = {};
-    int rc = krc_field_decoder_list_versions(decoder, which, topic,
+    int rc = krc_field_decoder_find_versions(decoder, which, topic,
                                              usual->self != NULL ? usual : NULL, &versions, error);
     KRC_AUTO_PTR(free) const void **list = versions.list;
     KRC_TRY(rc);

@@ -392,6 +392,8 @@ void krc_rule_drop(struct krc_decode_task *t, struct krc_dropping *x)
     copy_frame(t, x, start, t->d.in.p);
     if (!krc_decoding_ok(&t->d))
         return;
+    if (!reads_json(row))
+        x->schema = (struct krc_writer_schema){schema, .describe = row->describe};
     if (reads_json(row))
         krc_drop_from_json(&t->d, x, root_of_paths(row));
     else if (row->format == KRC_SCHEMA_PROTOBUF)

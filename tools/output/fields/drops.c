@@ -6,6 +6,7 @@
 #include "output/decode/dropping.h"
 #include "output/decode/envelope.h"
 #include "output/decode/unreadable.h"
+#include "output/fields/renames.h"
 #include "util/cleanup.h"
 
 static_assert((int)KRC_DROP_PATHS_MAX == (int)KRC_PATHS_MAX);
@@ -16,6 +17,7 @@ struct krc_drops {
     bool drops_key;
     struct krc_drop_paths within[KRC_PATH_HEADERS + 1]; /* by enum krc_path_root */
     struct krc_unreadable withheld;
+    struct krc_renames renames[2]; /* without a `decoder` if there is nothing to check */
 };
 
 /* ---- Paths ----------------------------------------------------------------------------------- */
@@ -91,6 +93,10 @@ static int join_decoder(struct krc_drops *d, enum krc_record_field which, krc_er
     if (d->within[which].all == 0 || !krc_is_searched_decoded(d->decoder, which))
         return KRC_OK;
     krc_field_decoder_report_to(d->decoder, which, &d->withheld);
+    if (d->withheld.owner.config->checks_filter_paths &&
+        krc_field_decoder_has_versions(d->decoder, which))
+        d->renames[which] =
+            (struct krc_renames){d->decoder, which, &d->paths, .mutex = PTHREAD_MUTEX_INITIALIZER};
     if (krc_field_decoder_use_drops(d->decoder, which, &d->within[which]))
         return KRC_OK;
     return krc_fail(error, KRC_E_INVALID,
@@ -125,8 +131,12 @@ int krc_drops_new(struct krc_drops **drops, const struct krc_field_decoder_owner
 
 void krc_drops_free(struct krc_drops *d)
 {
-    if (d != NULL)
-        krc_paths_free(&d->paths);
+    if (d == NULL)
+        return;
+    KRC_KEY_AND_VALUE (which)
+        if (d->renames[which].decoder != NULL)
+            krc_renames_close(&d->renames[which]);
+    krc_paths_free(&d->paths);
     free(d);
 }
 
@@ -227,7 +237,8 @@ static int drop_fields_of(struct krc_drops *d, enum krc_record_field which,
                           struct krc_buffer *room, krc_error *error)
 {
     const struct krc_bytes data = which == KRC_RECORD_KEY ? record->key : record->value;
-    struct krc_dropping x = {{.paths = &d->within[which]}, room, place->topic, d->paths.envelopes};
+    struct krc_dropping x = {
+        {.paths = &d->within[which]}, room, place->topic, .envelopes = d->paths.envelopes};
     size_t start = room->len;
     int rc;
     if (krc_field_decoder_drops(d->decoder, which) != NULL) {
@@ -237,6 +248,8 @@ static int drop_fields_of(struct krc_drops *d, enum krc_record_field which,
         krc_drop_from_json(&json, &x, KRC_ROOT_IS_ENVELOPE);
         rc = json.rc;
     }
+    if (rc >= 0 && x.schema.self != NULL && d->renames[which].decoder != NULL)
+        return krc_renames_check(&d->renames[which], place, record, &x.schema, error);
     if (rc != KRC_E_CORRUPT)
         return rc;
     room->len = start;

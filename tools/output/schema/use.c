@@ -141,13 +141,9 @@ static void mark_dropped(struct krc_type *type, struct krc_drop_cursor *cursor, 
         return;
     }
     KRC_EACH_TYPE (member, type) {
-        const char *name = krc_field_name_of(member);
         if (member->variant_of != 0)
             continue;
-        uint64_t entered = member->is_branch ? krc_drop_enter_branch(cursor, set, name)
-                                             : krc_drop_enter(cursor, set, krc_bytes_of(name));
-        if (!member->is_branch)
-            entered |= krc_drop_enter_aliases(cursor, set & ~entered, member->aliases);
+        uint64_t entered = krc_drop_enter_type(cursor, set, member);
         if (krc_drop_ending(cursor, entered) != 0)
             mark_with_variants(type, member, KRC_UNUSED);
         else if (entered != 0 || member->is_branch)
