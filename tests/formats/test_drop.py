@@ -170,6 +170,16 @@ def test_an_envelope_loses_the_field_by_either_path(tmp_path):
         assert got == [{"id": "1", "payload": rest}, {"id": "2"}, {}]
 
 
+@pytest.mark.parametrize("flag", ["--columns", "--partition-by"])
+def test_a_path_into_a_payload_needs_the_schema_of_its_envelope(tmp_path, flag):
+    logs = write_log(tmp_path / "logs", [Record(enveloped(tenant=(STRING, "acme")))])
+    words = "replay", "-d", logs, "--to", tmp_path / "out", "--drop", "value.schema", flag
+    assert b"name payload" in krc(*words, "value.tenant", status=2).stderr
+    krc(*words, "value.payload.tenant")
+    (file,) = (tmp_path / "out").rglob("*.jsonl")
+    assert "acme" in (file.read_text() if flag == "--columns" else file.parent.name)
+
+
 def test_the_key_and_headers_are_dropped(tmp_path):
     headers = (b"a", b"1"), (b"who", MARKER.encode()), (b"b", None), (b"who", MARKER.encode())
     logs = write_log(tmp_path, [Record(b"v", MARKER.encode(), TIME, headers), Record(None)])

@@ -17,6 +17,7 @@ struct krc_dropping {
     const char *topic;
     struct krc_envelopes *envelopes;
     struct krc_writer_schema schema; /* a result, for Avro and Protobuf */
+    bool has_seen_envelope;          /* a result: paths could name the members of an envelope */
 };
 
 /* These functions read the rest of `d`, which needs no visitor, and fail it if the data is not valid. */

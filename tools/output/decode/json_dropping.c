@@ -161,6 +161,7 @@ static uint64_t drop_from_envelope(struct krc_decoding *d, struct krc_dropping *
     struct krc_cursor payload = text;
     d->rc = krc_envelope_open(x->envelopes, x->topic, &payload, &shape, &passing, d->error);
     bool has_schema = shape->is_of_envelope;
+    x->has_seen_envelope = has_schema && root == KRC_ROOT_IS_ENVELOPE;
     if (passing != NULL)
         krc_passing_schema_free(passing);
     if (!has_schema) {

@@ -32,7 +32,7 @@ struct krc_column_list {
     struct krc_strbuf
         text; /* the spelling that an output stores, which has no blanks between columns */
     struct krc_field_decoder *decoder;
-    const struct krc_drops *drops;
+    struct krc_drops *drops;
     const struct krc_partitioning *directories;
     bool keeps_bytes[2];
     uint64_t
@@ -44,7 +44,7 @@ struct krc_column_list {
 /* What the list must agree with.  Each may be NULL. */
 struct krc_column_context {
     struct krc_field_decoder *decoder;
-    const struct krc_drops *drops;
+    struct krc_drops *drops;
     const struct krc_partitioning *directories;
     bool needs_schemas; /* the columns of a file are fixed before its first row */
 };

@@ -16,6 +16,8 @@ struct krc_drops {
     struct krc_paths paths;
     bool drops_key;
     struct krc_drop_paths within[KRC_PATH_HEADERS + 1]; /* by enum krc_path_root */
+    /* A column or a directory that would find nothing in an envelope whose schema is dropped. */
+    const struct krc_path *needs_envelope[2];
     struct krc_unreadable withheld;
     struct krc_renames renames[2]; /* without a `decoder` if there is nothing to check */
 };
@@ -206,10 +208,20 @@ const struct krc_path *krc_drops_find(const struct krc_drops *d, const struct kr
     return NULL;
 }
 
-int krc_drops_refuse_use(const struct krc_drops *d, const struct krc_path *path, const char *flag,
+static bool may_begin_in_payload(const struct krc_path *path)
+{
+    return path->root <= KRC_PATH_VALUE &&
+           (path->count > 0 ? !krc_bytes_are(path->steps->name, "payload") : path->has_star);
+}
+
+int krc_drops_refuse_use(struct krc_drops *d, const struct krc_path *path, const char *flag,
                          krc_error *error)
 {
     const struct krc_path *dropped = krc_drops_find(d, path, NULL);
+    const struct krc_bytes schema = krc_bytes_of("schema");
+    if (may_begin_in_payload(path) &&
+        krc_drops_find(d, &(struct krc_path){.root = path->root}, &schema) != NULL)
+        d->needs_envelope[path->root] = path;
     if (dropped == NULL)
         return KRC_OK;
     return krc_fail(error, KRC_E_INVALID,
@@ -248,6 +260,11 @@ static int drop_fields_of(struct krc_drops *d, enum krc_record_field which,
         krc_drop_from_json(&json, &x, KRC_ROOT_IS_ENVELOPE);
         rc = json.rc;
     }
+    if (rc >= 0 && x.has_seen_envelope && d->needs_envelope[which] != NULL)
+        return krc_fail(error, KRC_E_INVALID,
+                        "%.200s would find nothing, because --drop removes the schema of Kafka "
+                        "Connect's envelope: name payload in that path, or keep the schema",
+                        d->needs_envelope[which]->text);
     if (rc >= 0 && x.schema.self != NULL && d->renames[which].decoder != NULL)
         return krc_renames_check(&d->renames[which], place, record, &x.schema, error);
     if (rc != KRC_E_CORRUPT)

@@ -54,8 +54,9 @@ bool krc_drops_look_into(const struct krc_drops *drops, enum krc_record_field wh
 const struct krc_path *krc_drops_find(const struct krc_drops *drops, const struct krc_path *path,
                                       const struct krc_bytes *member);
 
-/* Fails with KRC_E_INVALID if the path of a column or a directory, in `flag`, is dropped. */
-int krc_drops_refuse_use(const struct krc_drops *drops, const struct krc_path *path,
-                         const char *flag, krc_error *error) KRC_MUST_USE;
+/* Fails with KRC_E_INVALID if the path of a column or a directory, in `flag`, is dropped.  What only
+ * records can show fails in krc_drops_apply, so the path must live as long. */
+int krc_drops_refuse_use(struct krc_drops *drops, const struct krc_path *path, const char *flag,
+                         krc_error *error) KRC_MUST_USE;
 
 #endif
