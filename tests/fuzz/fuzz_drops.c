@@ -64,6 +64,7 @@ static void check_avro(const char *schema, struct krc_bytes names, struct krc_by
     struct krc_drop_paths paths = {1, .list = {{steps, (int)krc_least((int64_t)names.len, 3)}}};
     const struct krc_avro_type *type;
     krc_error error;
+    paths.lengths = 1 << 1;
     if (names.len == 0 || krc_avro_parse(&parser, schema, &type, &error) < 0)
         return;
     for (int i = 0; i < paths.list->count; i++)

@@ -183,8 +183,8 @@ static inline bool is_small_count(uint8_t byte, size_t most)
 }
 
 /* At least 9 bytes are left.  False: the field is not simple. */
-static inline bool take_simple_field(struct krc_cursor *in, const struct krc_avro_type *type,
-                                     struct krc_value *value)
+__attribute__((always_inline)) static inline bool
+take_simple_field(struct krc_cursor *in, const struct krc_avro_type *type, struct krc_value *value)
 {
     if (type->kind == KRC_AVRO_UNION && type->count == 2 && !krc_avro_is_ambiguous(type) &&
         is_small_count(*in->p, 1))
@@ -208,6 +208,11 @@ static inline bool take_simple_field(struct krc_cursor *in, const struct krc_avr
         in->p += 8;
         return true;
     }
+    if (type->kind == KRC_AVRO_BOOLEAN) {
+        value->type = KRC_VALUE_BOOLEAN;
+        value->integer = *in->p++;
+        return value->integer <= 1;
+    }
     value->type = KRC_VALUE_NULL;
     return type->kind == KRC_AVRO_NULL;
 }
@@ -226,11 +231,32 @@ __attribute__((noinline)) static int decode_run(struct krc_decoding *d,
     return (int)n;
 }
 
+/* Passes over the simple fields that the visitor does not need, and returns how many. */
+__attribute__((noinline)) static int pass_unwanted(struct krc_decoding *d,
+                                                   const struct krc_avro_member *fields, int count,
+                                                   uint64_t lengths)
+{
+    struct krc_cursor in = d->in;
+    struct krc_value value;
+    int n = 0;
+    if (d->values_left < 2 * (size_t)count)
+        return 0;
+    for (; n < count && (lengths >> fields[n].name_len % 64 & 1) && krc_left(&in) >= 9 &&
+           take_simple_field(&in, fields[n].type, &value);
+         n++)
+        d->in.p = in.p;
+    d->values_left -= 2 * (size_t)n;
+    return n;
+}
+
 static void decode_fields(struct krc_decoding *d, const struct krc_avro_member *fields, int count,
                           int depth)
 {
     KRC_VISIT(d, RECORD);
+    const uint64_t unwanted = d->visitor->unwanted_lengths;
     for (int i = 0; i < count && krc_decoding_ok(d); i++) {
+        if (unwanted != 0 && (i += pass_unwanted(d, fields + i, count - i, unwanted)) == count)
+            break;
         size_t room = krc_room_for_run(d, (size_t)(count - i));
         if (room >= RUN_MIN && (i += decode_run(d, fields + i, room)) == count)
             break;

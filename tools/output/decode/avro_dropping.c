@@ -192,7 +192,7 @@ static void follow_fields(struct avro_dropping *a, const struct krc_avro_type *t
         uint64_t entered = krc_drop_enter(cursor, set, krc_avro_name_of(field));
         if (field->aliases != NULL)
             entered |= krc_drop_enter_aliases(cursor, set & ~entered, field->aliases);
-        if (entered == 0)
+        if (__builtin_expect(entered == 0, 1))
             pass_avro(d, field->type, depth);
         else
             follow_member(a, field->type, entered, entered, depth);

@@ -40,7 +40,9 @@ static int filter_value(struct krc_visitor *visitor, const struct krc_value *val
         krc_drop_leave(&f->cursor, f->levels[f->depth--].entered);
         f->next = f->levels[f->depth].set; /* for the next item of a list */
     }
-    return f->inner->visit(f->inner, value, error);
+    int rc = f->inner->visit(f->inner, value, error);
+    visitor->unwanted_lengths = f->inner->unwanted_lengths;
+    return rc;
 }
 
 static bool is_inner_typed(const struct krc_visitor *visitor)

@@ -19,7 +19,9 @@ struct krc_drop_paths {
         const struct krc_bytes *names;
         int count;
     } list[KRC_DROP_PATHS_MAX];
-    /* By krc_drop_sieve_index, the paths that have such a name.  It rules out most fields. */
+    /* These rule out most fields.  The first has bit N % 64 if some name has N bytes.  The second has, by
+     * krc_drop_sieve_index, the paths with such a name. */
+    uint64_t lengths;
     uint64_t sieve[KRC_DROP_SIEVE_SIZE];
 };
 
@@ -41,6 +43,8 @@ static inline uint64_t krc_drop_enter(struct krc_drop_cursor *c, uint64_t set,
                                       struct krc_bytes name)
 {
     uint64_t entered = 0;
+    if ((c->paths->lengths >> name.len % 64 & 1) == 0)
+        return 0;
     for (set &= c->paths->sieve[krc_drop_sieve_index(name)]; set != 0; set &= set - 1) {
         int i = __builtin_ctzll(set);
         struct krc_bytes next = c->paths->list[i].names[c->taken[i]];

@@ -199,6 +199,20 @@ static int visit_on_paths(struct krc_value_search *v, const struct krc_value *va
     return v->aside == 0 ? expect_next(v, error) : KRC_OK;
 }
 
+/* For the record that has just begun. */
+static uint64_t unwanted_lengths_of(const struct krc_value_search *v)
+{
+    uint64_t unwanted = UINT64_MAX;
+    if (v->printing != 0 || v->aside > 0)
+        return v->printing != 0 ? 0 : unwanted;
+    const struct krc_search_level *level = &v->levels[v->depth - 1];
+    if (level->is_union)
+        return 0;
+    KRC_EACH_PATH (i, level->inner)
+        unwanted &= ~(UINT64_C(1) << krc_step_at(v->search, i, v->depth - 1)->name.len % 64);
+    return unwanted;
+}
+
 /* Most values are scalars or names that no path leads to. */
 static int visit_searched(struct krc_visitor *visitor, const struct krc_value *value,
                           krc_error *error)
@@ -207,6 +221,8 @@ static int visit_searched(struct krc_visitor *visitor, const struct krc_value *v
     if ((v->next | v->printing) != 0 || value->type <= KRC_VALUE_END_RECORD) {
         int rc = visit_in_full(v, value, error);
         visitor->hints = (struct krc_value_hints){0};
+        if (value->type == KRC_VALUE_RECORD && rc >= 0)
+            visitor->unwanted_lengths = unwanted_lengths_of(v);
         return rc;
     }
     if (value->type != KRC_VALUE_FIELD) {

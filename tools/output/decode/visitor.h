@@ -118,6 +118,9 @@ struct krc_visitor {
     /* Learns of a member of the current record that its schema does not declare, and that is not
      * visited.  Protobuf calls it once at the end, with a NULL name.  It may be NULL. */
     void (*note_undeclared)(struct krc_visitor *visitor, struct krc_bytes name);
+    /* A visitor may set this when it gets a RECORD.  It has bit N % 64 if the visitor needs no field of
+     * that record whose name has N bytes, so a decoder may only check such fields. */
+    uint64_t unwanted_lengths;
     enum krc_value_dialect dialect;
     struct krc_value_hints hints;
     /* Protobuf gives its hints only on request.  It then also begins each message with the declared

@@ -83,6 +83,7 @@ static int list_names(struct krc_drops *d, int index, krc_error *error)
     for (const struct krc_path_step *step = path->steps; step < path->steps + path->count; step++)
         if (step->index == KRC_STEP_MEMBER) {
             names[count++] = step->name;
+            within->lengths |= UINT64_C(1) << step->name.len % 64;
             within->sieve[krc_drop_sieve_index(step->name)] |= KRC_PATH_BIT(index);
         }
     within->list[index] = (struct krc_drop_path){names, count};
