@@ -2,7 +2,7 @@
 # `make check-exhaustive` runs all of them.
 
 # The scenarios with real brokers that neither .ci/run nor another target names.
-SLOW_SCENARIOS := years nights frameworks disasters standby restore-kills stress cluster elections \
+SLOW_SCENARIOS := years frameworks disasters standby restore-kills stress cluster elections \
                   truncations tiered stalls groups restore restore-policy changing gaps lookups metrics \
                   refused secure kerberos pool advice views offsets decode segments takeover
 
@@ -12,6 +12,8 @@ UNSAMPLED := 'check-s3 ONLY=-mone_broker' 'check-s3 ONLY=-mthree_brokers' check-
              $(SLOW_SCENARIOS:%='check-brokers SCENARIOS=%') check-upgrade-lakehouse check-debezium \
              check-reproducible check-static check-cmake check-newest model-full check-editions \
              check-site check-old-sqlite check-pydantic check-prometheus
+# Kafka Streams purges its topics by the clock, so this part runs last, with nothing beside it.
+ALONE := 'check-brokers SCENARIOS=nights'
 EXHAUSTIVE_PARTS := soak coverage check-fresh mutants mutants-sql check-minimal \
                     $(MACHINES:%='check-arch MACHINES=%') $(UNSAMPLED)
 
@@ -35,7 +37,8 @@ slow-programs: shared-programs downloads $(CONFORMANCE_DRIVER) $(ENGINES)/instal
 define run_parts
 +@$(MAKE) --no-print-directory slow-programs
 +@set --; for part in $1; do set -- "$$@" "$(MAKE) --no-print-directory $$part"; done; \
-    TALLY_JOBS=$$(($$(nproc) + 1)) CK_TIMEOUT_MULTIPLIER=3 scripts/tally -t -j $@ "$$@"
+    TALLY_JOBS=$$(($$(nproc) + 1)) CK_TIMEOUT_MULTIPLIER=3 scripts/tally -t -j $@ "$$@" \
+    -- "$(MAKE) --no-print-directory "$(ALONE)
 endef
 
 .PHONY: check-slow check-exhaustive
@@ -47,4 +50,4 @@ check-exhaustive: slow-setup ## the same without sampling, and with the coverage
 
 .PHONY: exhaustive-parts
 exhaustive-parts: # for .github/workflows/slow.yml, which ends a job after six hours
-	@printf '%s\n' $(EXHAUSTIVE_PARTS)
+	@printf '%s\n' $(EXHAUSTIVE_PARTS) $(ALONE)
