@@ -56,7 +56,7 @@
       "keep these fields out of all output, as in value.email,value.users[].phone,key,headers.user", \
       true, .formats = "jsonl raw parquet sqlite", .repeated_in = "delimiter", .mark = " --drop ", \
       .refusal = "cannot change segments, which keep batches whole: use another format", \
-      .may_replace = krc_drops_extend, .check_change = krc_output_check_added_drops)
+      .may_replace = krc_drops_extend)
 /* clang-format on */
 
 #endif

@@ -26,7 +26,7 @@ PYTEST_FORMATS = KRC=$(WRITER) BUILD=$(abspath $(BUILD)) PYTHONPATH=$(abspath $(
 
 .PHONY: judges check-formats check-engines
 judges: $(JUDGES)/installed
-check-formats: all $(BUILD)/python/krc/_lists.abi3.so judges $(JUDGES)/ReadParquet.class $(SPARK)/installed ## let pyarrow, DuckDB, Polars and Spark read krc's files
+check-formats: all $(BUILD)/python/krc/_lists.abi3.so $(BUILD)/tests/backup/cluster judges $(JUDGES)/ReadParquet.class $(SPARK)/installed ## let pyarrow, DuckDB, Polars and Spark read krc's files
 	@$(PYTEST_FORMATS) tests/formats $(ONLY)
 	@PATH="$(abspath $(JUDGES))/bin:$$PATH" python3 -B tests/tooling/docs.py $(BUILD)/krc docs/archive/query.md
 

@@ -15,9 +15,11 @@ import pyarrow
 import pyarrow.parquet
 import pytest
 from judges import parquet_files
-from logs import KRC, TIME, Record, krc, write_log
+from logs import BUILD, KRC, TIME, Record, krc, write_log
 from messages import PROTO, All, fill
+from processes import wait_until
 from random_avro import Schemas
+from scripted import Scripted
 from test_fields import random_value
 from topics import aliased, array, enveloped, field, record
 
@@ -446,20 +448,61 @@ def test_read_prints_nothing_if_a_path_is_misspelt(people):
     assert len(lines("-d", people, "--drop", "value.rare,value.all[].n", "-c1")) == 1
 
 
-@pytest.mark.parametrize(
-    "values, said",
-    [
-        ([], b"no records or schemas yet"),
-        ([None], b"no records or schemas yet"),
-        ([b'{"user":{"email":"a"}}', *[None] * 150], b"no record and no schema has"),
-        ([b'{"user":{"email":"a"}}', *[b'{"user":null}'] * 150], b"no record and no schema has"),
-    ],
-)
-def test_a_misspelt_path_does_not_pass_for_lack_of_records(tmp_path, values, said):
+@pytest.mark.parametrize("newest", [None, b'{"user":null}'])
+def test_a_misspelt_path_does_not_pass_for_lack_of_records(tmp_path, newest):
+    values = [b'{"user":{"email":"a"}}', *[newest] * 150]
     logs = write_log(tmp_path / "logs", [*map(Record, values)], per_batch=10)
     words = "replay", "-d", logs, "--to", tmp_path / "out", "--drop"
-    assert said in krc(*words, "value.user.emial", status=2).stderr
-    krc(*words, "value.user.email", *[UNCHECKED] * (len(values) < 2))
+    assert b"no record and no schema has" in krc(*words, "value.user.emial", status=2).stderr
+    krc(*words, "value.user.email")
+
+
+@pytest.mark.parametrize("first", [[], [None]])
+def test_an_output_that_began_without_values_is_checked_by_a_later_run(tmp_path, first):
+    logs = write_log(tmp_path / "logs", [*map(Record, first)], per_batch=1)
+    right, wrong = (
+        ("replay", "-d", logs, "--to", tmp_path / name, "--drop", f"value.{name}")
+        for name in ("email", "emial")
+    )
+    krc(*right)
+    krc(*wrong)
+    write_log(logs, [*map(Record, [*first, b'{"email":"%s"}' % MARKER.encode()])], per_batch=1)
+    krc(*right)
+    assert b"value.emial" in krc(*wrong, status=2).stderr
+    assert krc("read", "-d", logs, "--drop", "value.emial", "-f%s", status=2).stdout == b""
+    assert_no_marker(tmp_path / "emial")
+    # Once it is checked, the field may disappear from the log.
+    write_log(logs, [*map(Record, [*first, b"{}", b"{}"])], per_batch=1)
+    krc(*right)
+
+
+@pytest.mark.parametrize("flags", [[], ["--join", "-gg", "--auto-offset-reset=earliest"]])
+@pytest.mark.parametrize("name", ["email", "emial"])
+def test_a_follower_of_an_empty_topic_checks_its_first_record(tmp_path, name, flags):
+    out = tmp_path / "out"
+    with Scripted(BUILD / "tests/backup/cluster") as brokers:
+        brokers.tell("create t 1")
+        words = "replay", "-b", brokers.address, "-tt", "--to", out, "--follow", "-q", *flags
+        words += "--drop", f"value.{name}", "-Xcommit.max.delay.ms=10"
+        with subprocess.Popen([KRC, *words], stderr=subprocess.PIPE) as run:
+            try:
+                wait_until("the settings", lambda: has_settings(out))
+                brokers.tell("produce t 0 0", TIME, f'k {{"id":7,"email":"{MARKER}"}}')
+                wait_until("the record", lambda: run.poll() is not None or has_lines(out))
+            finally:
+                run.terminate()
+            said = run.stderr.read()
+    assert (run.returncode, b"value.emial" in said) == ((0, False), (2, True))[name == "emial"]
+    assert has_lines(out) == (name == "email")
+    assert not any(MARKER.encode() in file.read_bytes() for file in out.glob("*.*"))
+
+
+def has_settings(out):
+    return any(b"record.drop.unchecked" in file.read_bytes() for file in out.glob("krc.db*"))
+
+
+def has_lines(out):
+    return any(file.stat().st_size > 0 for file in out.glob("*.jsonl"))
 
 
 def test_a_path_passes_if_it_only_meets_nulls_or_an_empty_topic_has_its_schema(topic):

@@ -31,10 +31,9 @@ static uint64_t doubted_paths(const struct krc_field_check *c)
     return unproven_paths(c) & (c->sightings.absent | c->undeclared);
 }
 
-/* Nothing speaks against such a path of --drop, but its field would get through later. */
-static uint64_t untested_paths(const struct krc_field_check *c)
+uint64_t krc_field_check_untested(const struct krc_field_check *c)
 {
-    uint64_t untested = c->columns == NULL ? unproven_paths(c) : 0;
+    uint64_t untested = unproven_paths(c);
     KRC_KEY_AND_VALUE (which)
         if (c->has_readable[which])
             untested &= ~c->paths->of_root[which];
@@ -222,12 +221,6 @@ int krc_field_check_refuse(const struct krc_field_check *c, krc_error *error)
             "write [] after an array; krc read -J -c 1 shows a record; if the path is "
             "right, add " ESCAPE,
             c->paths->list[i].text, flag);
-    KRC_EACH_PATH (i, untested_paths(c))
-        return krc_fail(error, KRC_E_INVALID,
-                        "there are no records or schemas yet to check the path %.200s of --drop, "
-                        "and a misspelt one would let its field through: start again when there "
-                        "are some; if the path is right, add " ESCAPE,
-                        c->paths->list[i].text);
     KRC_EACH_PATH (i, stars_without_schema(c) & c->with_value)
         return krc_fail(
             error, KRC_E_INVALID,

@@ -40,6 +40,9 @@ int krc_field_check_versions(struct krc_field_check *check, struct krc_field_dec
 /* Returns whether each path has been seen. */
 bool krc_field_check_is_proven(const struct krc_field_check *check);
 
+/* Returns the paths for which there has been neither a schema nor a record to look at. */
+uint64_t krc_field_check_untested(const struct krc_field_check *check);
+
 /* Returns whether more records need not be read.  A path of --drop must have been seen for that. */
 bool krc_field_check_is_settled(const struct krc_field_check *check);
 

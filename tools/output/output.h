@@ -129,9 +129,13 @@ int krc_output_check_range(const struct krc_output *out, enum krc_start_kind sta
 /* output/path_check.c: refuses, with KRC_E_INVALID, paths that the source's records do not have. */
 int krc_output_check_paths(const struct krc_output *out, krc_error *error) KRC_MUST_USE;
 
-/* The same for the paths of record.drop that the output's `earlier` setting does not have. */
-int krc_output_check_added_drops(const struct krc_output *out, const char *earlier,
-                                 krc_error *error) KRC_MUST_USE;
+/* The same for a set of the paths of record.drop.  Those that nothing can prove yet stay unchecked. */
+int krc_output_check_drops(const struct krc_output *out, uint64_t paths,
+                           krc_error *error) KRC_MUST_USE;
+
+/* An output that has begun without records checks its paths before it writes the first ones. */
+int krc_output_check_due_drops(const struct krc_output *out, const struct krc_record *records,
+                               size_t count, krc_error *error) KRC_MUST_USE;
 
 /* Stores `changes`.  Call it when nothing can refuse the run any more. */
 int krc_output_accept_changes(struct krc_output *out, krc_error *error) KRC_MUST_USE;
@@ -178,17 +182,18 @@ static inline int krc_sink_next_record(struct krc_sink *sink, struct krc_item *i
     return 0;
 }
 
-/* Removes the dropped fields from records that are about to be written.  Their new bytes are valid until the
- * thread's next call. */
+/* Removes the dropped fields from records that are about to be written.  Their new bytes are valid until
+ * the thread's next call. */
 [[nodiscard]] static inline int krc_sink_drop_fields(const struct krc_sink *sink,
                                                      struct krc_record *records, size_t count,
                                                      krc_error *error)
 {
     static_assert((int)KRC_SLICE_RECORDS <= (int)KRC_DROPS_RECORDS_MAX);
     struct krc_drops *drops = sink->output->drops;
-    return drops == NULL
-               ? KRC_OK
-               : krc_drops_apply(drops, sink->place, records, count, &sink->decoded->kept, error);
+    if (drops == NULL)
+        return KRC_OK;
+    KRC_TRY(krc_output_check_due_drops(sink->output, records, count, error));
+    return krc_drops_apply(drops, sink->place, records, count, &sink->decoded->kept, error);
 }
 
 /* Returns why a commit is due before the item `next` is written.  If `next` is NULL, returns why a

@@ -40,6 +40,7 @@ struct path_check {
     struct krc_field_check *fields;
     bool stops_when_settled;                             /* in a scan for `fields` */
     enum { SEE_PATHS, JUDGE_TEXTS, SETTLE_DOUBTS } goal; /* of a scan for conditions */
+    uint64_t tested; /* the paths that the last check of `fields` has passed for a reason */
     bool has_logs, has_decoder_failed;
 };
 
@@ -252,7 +253,9 @@ static int check_fields(struct path_check *c, struct krc_field_check given, krc_
     int rc = sample_fields(c, error);
     c->fields = NULL;
     krc_finder_close(&c->finder);
-    return rc < 0 ? rc : krc_field_check_refuse(&fields, error);
+    KRC_TRY(rc);
+    c->tested = fields.expected & ~krc_field_check_untested(&fields);
+    return krc_field_check_refuse(&fields, error);
 }
 
 static uint64_t all_of(const struct krc_paths *paths)
@@ -360,6 +363,8 @@ static int check_output(const struct krc_output *out, bool is_new, uint64_t drop
     if (rc >= 0 && drops != 0)
         rc = check_fields(
             &c, (struct krc_field_check){krc_drops_paths(out->drops), .expected = drops}, &why);
+    if (rc >= 0 && drops != 0)
+        krc_drops_set_checked(out->drops, c.tested);
     bool needs_decoder = !out->options.follow || rc < 0;
     if (rc >= 0 && is_new)
         rc = check_new_output(&c, &why);
@@ -370,7 +375,7 @@ static int check_output(const struct krc_output *out, bool is_new, uint64_t drop
 int krc_output_check_paths(const struct krc_output *out, krc_error *error)
 {
     bool checks_paths = out->config->checks_filter_paths;
-    uint64_t drops = checks_paths && out->drops != NULL ? all_of(krc_drops_paths(out->drops)) : 0;
+    uint64_t drops = out->drops != NULL ? krc_drops_unchecked(out->drops) : 0;
     KRC_TRY(krc_selection_check_wording(out->selection, error));
     bool has_work = drops != 0 ||
                     (checks_paths && (out->time_field != NULL || out->columns != NULL)) ||
@@ -379,21 +384,28 @@ int krc_output_check_paths(const struct krc_output *out, krc_error *error)
     return has_work ? check_output(out, true, drops, error) : KRC_OK;
 }
 
-int krc_output_check_added_drops(const struct krc_output *out, const char *earlier,
-                                 krc_error *error)
+int krc_output_check_drops(const struct krc_output *out, uint64_t paths, krc_error *error)
 {
-    uint64_t added;
-    KRC_TRY(krc_drops_added(out->drops, earlier, &added, error));
-    return added != 0 && out->config->checks_filter_paths ? check_output(out, false, added, error)
-                                                          : KRC_OK;
+    return paths != 0 ? check_output(out, false, paths, error) : KRC_OK;
+}
+
+int krc_output_check_due_drops(const struct krc_output *out, const struct krc_record *records,
+                               size_t count, krc_error *error)
+{
+    uint64_t due = krc_drops_due_for_check(out->drops, records, count);
+    if (due == 0)
+        return KRC_OK;
+    KRC_TRY(check_output(out, false, due, error));
+    krc_drops_set_checked(out->drops, due);
+    return KRC_OK;
 }
 
 /* ---- Consumers ------------------------------------------------------------------------------- */
 
 /* Checks the texts of conditions if `doubted` is set, and otherwise the paths of `drops`. */
 static int check_consumer(const krc *consumer, const krc_config *config,
-                          const struct krc_field_finder *doubted, const struct krc_paths *drops,
-                          krc_error *error)
+                          const struct krc_field_finder *doubted,
+                          const struct krc_field_check *drops, krc_error *error)
 {
     KRC_AUTO_PTR(free) struct krc_replay_partition *partitions = NULL;
     krc_replay_options options = {0};
@@ -407,10 +419,7 @@ static int check_consumer(const krc *consumer, const krc_config *config,
     krc_error why;
     int rc = open_check(&c, consumer->config, &why);
     if (rc >= 0)
-        rc = doubted != NULL
-                 ? check_selection(&c, doubted, &why)
-                 : check_fields(&c, (struct krc_field_check){drops, .expected = all_of(drops)},
-                                &why);
+        rc = doubted != NULL ? check_selection(&c, doubted, &why) : check_fields(&c, *drops, &why);
     return is_verdict_or_fatal(&c, rc) ? krc_return(rc, &why, error) : KRC_OK;
 }
 
@@ -428,21 +437,25 @@ int krc_check_texts_of_consumer(struct krc_selection *selection, struct krc_fiel
     return KRC_OK;
 }
 
-/* Usually the first record has all the fields, and nothing else has to be read. */
-int krc_check_drops_of_consumer(const struct krc_drops *drops, struct krc_field_decoder *decoder,
+/* Usually the first records have all the fields, and nothing else has to be read. */
+int krc_check_drops_of_consumer(struct krc_drops *drops, struct krc_field_decoder *decoder,
                                 const struct krc_topic_partition *place,
-                                const struct krc_record *record, const krc *consumer,
+                                const struct krc_record *records, size_t count, const krc *consumer,
                                 const krc_config *config, krc_error *error)
 {
-    const struct krc_paths *paths = krc_drops_paths(drops);
-    KRC_AUTO(krc_field_check_close)
-    struct krc_field_check first = {paths, .expected = all_of(paths)};
-    KRC_AUTO(krc_finder_close) struct krc_field_finder finder;
-    krc_finder_open(&finder, paths, decoder);
-    if (!config->checks_filter_paths)
+    uint64_t due = krc_drops_due_for_check(drops, records, count);
+    if (due == 0)
         return KRC_OK;
-    krc_finder_move(&finder, place, record);
-    KRC_TRY(krc_field_check_record(&first, &finder, false, error));
-    return krc_field_check_is_proven(&first) ? KRC_OK
-                                             : check_consumer(consumer, config, NULL, paths, error);
+    const struct krc_field_check check = {krc_drops_paths(drops), .expected = due};
+    KRC_AUTO(krc_field_check_close) struct krc_field_check first = check;
+    KRC_AUTO(krc_finder_close) struct krc_field_finder finder;
+    krc_finder_open(&finder, check.paths, decoder);
+    krc_drops_set_checked(drops, due);
+    for (size_t i = 0; i < count; i++) {
+        krc_finder_move(&finder, place, &records[i]);
+        KRC_TRY(krc_field_check_record(&first, &finder, false, error));
+    }
+    return krc_field_check_is_proven(&first)
+               ? KRC_OK
+               : check_consumer(consumer, config, NULL, &check, error);
 }

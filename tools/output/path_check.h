@@ -16,11 +16,11 @@
 int krc_check_texts_of_consumer(struct krc_selection *selection, struct krc_field_finder *finder,
                                 const krc *consumer, krc_error *error) KRC_MUST_USE;
 
-/* Takes the first record of a consumer.  KRC_E_INVALID: neither a schema nor a record in its logs has a
- * path of `drops`.  `config` has the types to decode. */
-int krc_check_drops_of_consumer(const struct krc_drops *drops, struct krc_field_decoder *decoder,
+/* Takes the records of a consumer before their fields are dropped, and checks each path once.
+ * KRC_E_INVALID: neither a schema nor a record in the logs has it.  `config` has the types to decode. */
+int krc_check_drops_of_consumer(struct krc_drops *drops, struct krc_field_decoder *decoder,
                                 const struct krc_topic_partition *place,
-                                const struct krc_record *record, const krc *consumer,
+                                const struct krc_record *records, size_t count, const krc *consumer,
                                 const krc_config *config, krc_error *error) KRC_MUST_USE;
 
 #endif

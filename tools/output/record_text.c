@@ -30,7 +30,6 @@ struct krc_text {
     krc *handle;
     struct krc_selection *selection; /* NULL: none */
     struct krc_drops *drops;         /* NULL: none */
-    bool has_checked_drops;
     struct krc_csv_columns columns;
     struct krc_paths own_paths; /* of the columns, unless the selection has paths */
     struct krc_field_finder finder;
@@ -231,11 +230,8 @@ int krc_text_check_drops(krc_text *text, const struct krc_batch_info *batch,
                          const struct krc_record *record, krc_error *error)
 {
     const struct krc_topic_partition place = {.topic = batch->topic, .partition = batch->partition};
-    if (text->has_checked_drops)
-        return KRC_OK;
-    text->has_checked_drops = true;
-    int rc = krc_check_drops_of_consumer(text->drops, text->decoder, &place, record, text->handle,
-                                         text->handle->config, error);
+    int rc = krc_check_drops_of_consumer(text->drops, text->decoder, &place, record, 1,
+                                         text->handle, text->handle->config, error);
     if (rc != KRC_E_INVALID || !has_continued(text->handle))
         return rc;
     krc_note_kind(text->handle, KRC_KIND_REMARK, "", error->message);

@@ -34,8 +34,6 @@ struct output_option {
     /* Returns 1 if a run's value may replace the stored one, which is "none" for an option that was
      * not set, and otherwise 0.  NULL: the value never changes. */
     int (*may_replace)(const char *now, const char *then, krc_error *error);
-    /* May still refuse such a replacement, by what the source contains.  It may be NULL. */
-    int (*check_change)(const struct krc_output *out, const char *then, krc_error *error);
     /* Returns the value as it is stored.  NULL: it is stored as it was given. */
     const char *(*spell)(const struct krc_output *out);
 };
@@ -336,10 +334,8 @@ static int compare(struct krc_output *out, const struct setting *now,
     if (now->option != NULL) {
         int may_replace = KRC_OPTIONAL(now->option->may_replace, now->value, then, error);
         KRC_TRY(may_replace);
-        if (may_replace) {
-            KRC_TRY(KRC_OPTIONAL(now->option->check_change, out, then, error));
+        if (may_replace)
             return plan_change(out, now, error);
-        }
     }
     if (strcmp(now->name, "decode") == 0 && krc_differ_only_in_schemas(then, now->value))
         return change_schema(out, now, then, error);
@@ -354,6 +350,30 @@ static int compare(struct krc_output *out, const struct setting *now,
     return now->value[0] == '\0' ? KRC_OK : change_cluster(out, now, then, here, error);
 }
 
+/* "yes" while some paths of record.drop have met no record and no schema. */
+#define UNCHECKED_DROPS "record.drop.unchecked"
+
+static bool has_unchecked_drops(const struct krc_output *out)
+{
+    return out->drops != NULL && krc_drops_unchecked(out->drops) != 0;
+}
+
+/* Checks the paths that this run adds, or all if an earlier run could not. */
+static int check_drops(struct krc_output *out, krc_error *error)
+{
+    const char *text = "no";
+    uint64_t added;
+    KRC_TRY(krc_store_get_setting(out->db, UNCHECKED_DROPS, &text, error));
+    bool was_unchecked = strcmp(text, "yes") == 0;
+    text = "none";
+    KRC_TRY(krc_store_get_setting(out->db, "record.drop", &text, error));
+    KRC_TRY(krc_drops_added(out->drops, text, &added, error));
+    krc_drops_set_checked(out->drops, was_unchecked ? 0 : ~added);
+    KRC_TRY(krc_output_check_drops(out, krc_drops_unchecked(out->drops), error));
+    const struct setting now = {UNCHECKED_DROPS, .value = was_unchecked ? "no" : "yes"};
+    return has_unchecked_drops(out) != was_unchecked ? plan_change(out, &now, error) : KRC_OK;
+}
+
 /* Refuses a store with offsets of a reader: going on from them would leave records out. */
 static int store(const struct krc_output *out, const struct setting *settings, krc_error *error)
 {
@@ -366,6 +386,8 @@ static int store(const struct krc_output *out, const struct setting *settings, k
         if (settings->option == NULL || settings->option->repeated_in == NULL ||
             is_option_set(settings->option, out->config))
             KRC_TRY(krc_store_set_setting(out->db, settings->name, settings->value, error));
+    if (has_unchecked_drops(out))
+        KRC_TRY(krc_store_set_setting(out->db, UNCHECKED_DROPS, "yes", error));
     return krc_policy_of(out->config)->marks_as_backup
                ? krc_store_set_setting(out->db, "backup", "yes", error)
                : KRC_OK;
@@ -388,7 +410,7 @@ static int store_or_compare(struct krc_output *out, const struct setting *settin
     KRC_TRY(find_single_group(out, error));
     for (; settings->name != NULL; settings++)
         KRC_TRY(compare(out, settings, here, error));
-    return KRC_OK;
+    return out->drops != NULL ? check_drops(out, error) : KRC_OK;
 }
 
 /* An output keeps its level, unless the run asks for another one, which is then refused. */

@@ -23,7 +23,7 @@ struct krc_arrow {
     struct krc_buffer kept; /* the room for krc_drops_apply */
     struct krc_field_finder finder;
     const krc *consumer; /* during krc_arrow_fill; otherwise NULL */
-    bool has_checked_paths, has_checked_drops;
+    bool has_checked_paths;
     struct krc_census census[2];
     char **topics; /* that were previewed, sorted */
     size_t topic_count;
@@ -212,11 +212,9 @@ static int take_slice(krc_arrow *a, const struct krc_batch_info *info, struct kr
                       size_t count, krc_error *error)
 {
     struct krc_topic_partition place = {.topic = info->topic, .partition = info->partition};
-    if (a->drops != NULL && a->consumer != NULL && count > 0 && !a->has_checked_drops) {
-        a->has_checked_drops = true;
-        KRC_TRY(krc_check_drops_of_consumer(a->drops, a->decoder, &place, records, a->consumer,
-                                            a->config, error));
-    }
+    if (a->drops != NULL && a->consumer != NULL)
+        KRC_TRY(krc_check_drops_of_consumer(a->drops, a->decoder, &place, records, count,
+                                            a->consumer, a->config, error));
     if (a->finder.paths != NULL)
         KRC_TRY(select_by_fields(a, &place, records, &count, error));
     struct krc_slice slice = {records, records + count, info->timestamp_type};

@@ -14,6 +14,7 @@ static_assert((int)KRC_DROP_PATHS_MAX == (int)KRC_PATHS_MAX);
 struct krc_drops {
     struct krc_field_decoder *decoder;
     struct krc_paths paths;
+    _Atomic(uint64_t) unchecked;
     bool drops_key;
     struct krc_drop_paths within[KRC_PATH_HEADERS + 1]; /* by enum krc_path_root */
     /* A column or a directory that would find nothing in an envelope whose schema is dropped. */
@@ -127,6 +128,8 @@ int krc_drops_new(struct krc_drops **drops, const struct krc_field_decoder_owner
             d->drops_key = true;
         else
             KRC_TRY(list_names(d, i, error));
+    if (owner->config->checks_filter_paths)
+        d->unchecked = UINT64_MAX >> (KRC_PATHS_MAX - d->paths.count);
     KRC_KEY_AND_VALUE (which)
         KRC_TRY(join_decoder(d, which, error));
     return KRC_OK;
@@ -183,6 +186,27 @@ int krc_drops_added(const struct krc_drops *d, const char *earlier, uint64_t *ad
         *added |= index >= count ? KRC_PATH_BIT(i) : 0;
     }
     return KRC_OK;
+}
+
+uint64_t krc_drops_unchecked(const struct krc_drops *d)
+{
+    return d->unchecked;
+}
+
+void krc_drops_set_checked(struct krc_drops *d, uint64_t paths)
+{
+    d->unchecked &= ~paths;
+}
+
+uint64_t krc_drops_due_for_check(const struct krc_drops *d, const struct krc_record *records,
+                                 size_t count)
+{
+    uint64_t unchecked = d->unchecked, met = 0;
+    for (const struct krc_record *r = records; unchecked != 0 && r < records + count; r++)
+        met |= d->paths.of_root[KRC_PATH_HEADERS] |
+               (r->key.data != NULL ? d->paths.of_root[KRC_PATH_KEY] : 0) |
+               (r->value.data != NULL ? d->paths.of_root[KRC_PATH_VALUE] : 0);
+    return unchecked & met;
 }
 
 bool krc_drops_look_into(const struct krc_drops *d, enum krc_record_field which)

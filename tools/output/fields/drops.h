@@ -41,6 +41,17 @@ int krc_drops_added(const struct krc_drops *drops, const char *earlier, uint64_t
 /* Returns 1 if the text `now` has all paths of an earlier text, and otherwise 0. */
 int krc_drops_extend(const char *now, const char *earlier, krc_error *error) KRC_MUST_USE;
 
+/* ---- Paths that may be misspelt (output/path_check.h) ---------------------------------------- */
+
+/* The set of the paths that still have to be checked.  At first, that is all of them, unless the checks
+ * are turned off.  Any thread may call these functions. */
+uint64_t krc_drops_unchecked(const struct krc_drops *drops);
+void krc_drops_set_checked(struct krc_drops *drops, uint64_t paths);
+
+/* Returns those of them that lead into a key or value which one of the records has, or to a header. */
+uint64_t krc_drops_due_for_check(const struct krc_drops *drops, const struct krc_record *records,
+                                 size_t count);
+
 /* ---- These accept NULL, which drops nothing -------------------------------------------------- */
 
 /* Reports how many keys and values were withheld. */
