@@ -569,3 +569,16 @@ def test_python_applies_the_property_or_refuses(people, tmp_path):
     out = tmp_path / "out"
     package.replay({"log.dirs": people}, "t", to=out, drop="value.email,value.all,value.rare")
     assert [r["value"].encode() for r in lines("-d", out)] == kept
+
+
+@pytest.mark.parametrize("flag, setting", [("--drop", "delimiter"), ("--columns", "decode")])
+def test_releases_without_the_flag_find_another_setting_changed(tmp_path, flag, setting):
+    """1.0.0 ignores a setting that it does not know, and would write whole records."""
+
+    def stored(name, *flags):
+        krc("replay", "-d", logs, "--to", tmp_path / name, "-svalue=json", *flags)
+        store = sqlite3.connect(tmp_path / name / "krc.db")
+        return dict(store.execute("SELECT name, value FROM settings"))[setting]
+
+    logs = write_log(tmp_path / "logs", [Record(b'{"a":1,"b":2}')])
+    assert stored("with", flag, "value.a") == f"{stored('without')} {flag} value.a"

@@ -87,3 +87,18 @@ def test_many_foreign_objects_are_skipped(minio, proxy, tmp_path):
     krc(*words)
     # The first page has _krc/, the next two end the foreign runs, and the last has the file.
     assert count_pages("read", "-q", "--strict", "-d", prefix) == (4, b"0\n")
+
+
+def test_dropped_paths_are_checked_at_the_first_record(minio, proxy, tmp_path):
+    log, right, wrong = write_log(tmp_path / "log", []), Prefix(minio), Prefix(minio)
+    replay(log, right, "--drop=value.email")
+    replay(log, wrong, "--drop=value.emial")
+    write_log(log, [Record(b'{"id":7,"email":"secret"}')], per_batch=1)
+    replay(log, right, "--drop=value.email")
+    assert krc("read", "-d", right).stdout == b'{"id":7}\n'
+    assert "value.emial" in replay(log, wrong, "--drop=value.emial", status=2)
+    assert not wrong.names()
+    # Once it is checked, the field may disappear from the log.
+    write_log(log, [Record(b'{"id":7}'), Record(b'{"id":8}')], per_batch=1)
+    replay(log, right, "--drop=value.email")
+    assert krc("read", "-d", right).stdout == b'{"id":7}\n{"id":8}\n'
