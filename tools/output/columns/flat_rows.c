@@ -84,7 +84,7 @@ static int add_variants(struct krc_flat_rows *r, const struct krc_listed_column 
 static int add_field(struct krc_flat_rows *r, const struct krc_listed_column *listed,
                      const struct krc_path *path, krc_error *error)
 {
-    const struct krc_field_type found = krc_field_type_of(&r->nested->layout, path);
+    const struct krc_path_type found = krc_path_type_of(&r->nested->layout, path);
     const struct krc_column *outer = NULL,
                             *column = krc_rows_column(r->nested, KRC_AT_FIELDS + (int)path->root);
     const char *name = (const char *)listed->name.data;

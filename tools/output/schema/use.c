@@ -67,14 +67,14 @@ static enum krc_type_kind searched_kind_of(const struct krc_type *type)
     return is_plain ? type->kind : KRC_TYPE_STRING;
 }
 
-struct krc_field_type krc_field_type_of(struct krc_layout *layout, const struct krc_path *path)
+struct krc_path_type krc_path_type_of(struct krc_layout *layout, const struct krc_path *path)
 {
     enum krc_record_field which = (enum krc_record_field)path->root;
     struct krc_type *type = &layout->sides[which].type;
-    struct krc_field_type found = {{type}, 1, KRC_TYPE_STRING};
+    struct krc_path_type found = {{type}, 1, KRC_TYPE_STRING};
     bool is_direct = krc_field_decoder_decodes(layout->decoder, which, NULL);
     if (type->kind == KRC_TYPE_NOTHING)
-        return (struct krc_field_type){.searched_kind = KRC_TYPE_NOTHING};
+        return (struct krc_path_type){.searched_kind = KRC_TYPE_NOTHING};
     int i =
         path->count > 0 && krc_bytes_are(path->steps->name, "payload") && is_payload(layout, which);
     for (; type != NULL && i < path->count; i++) {
@@ -94,8 +94,8 @@ struct krc_field_type krc_field_type_of(struct krc_layout *layout, const struct 
     }
     if (type != NULL && is_direct && (!path->has_star || type->kind == KRC_TYPE_RECORD))
         return found;
-    return (struct krc_field_type){.searched_kind =
-                                       type != NULL ? searched_kind_of(type) : KRC_TYPE_STRING};
+    return (struct krc_path_type){.searched_kind =
+                                      type != NULL ? searched_kind_of(type) : KRC_TYPE_STRING};
 }
 
 /* ---- Marks ----------------------------------------------------------------------------------- */
@@ -119,7 +119,7 @@ static void mark_with_variants(const struct krc_type *record, struct krc_type *m
 
 static void mark_listed(struct krc_layout *layout, const struct krc_path *path)
 {
-    const struct krc_field_type found = krc_field_type_of(layout, path);
+    const struct krc_path_type found = krc_path_type_of(layout, path);
     for (int i = 0; i + 1 < found.count; i++)
         if (found.chain[i]->use == KRC_UNUSED)
             found.chain[i]->use = KRC_PARTLY_USED;

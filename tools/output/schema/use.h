@@ -12,7 +12,7 @@
 void krc_layout_mark_use(struct krc_layout *layout);
 
 /* Where the field of a path into a key or a value is in a layout. */
-struct krc_field_type {
+struct krc_path_type {
     /* The records from the key or value down to the field, and then the field.  If `count` is 0, the
      * path leads through something else, or nowhere, so the field has to be searched for. */
     struct krc_type *chain[2 * KRC_TYPE_DEPTH_MAX + 4];
@@ -21,7 +21,7 @@ struct krc_field_type {
     enum krc_type_kind searched_kind;
 };
 
-struct krc_field_type krc_field_type_of(struct krc_layout *layout, const struct krc_path *path);
+struct krc_path_type krc_path_type_of(struct krc_layout *layout, const struct krc_path *path);
 
 /* Returns whether `other` is an extra column for the values of `member`.  Both are members of `record`. */
 bool krc_is_variant_of(const struct krc_type *record, const struct krc_type *other,
