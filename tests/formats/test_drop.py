@@ -238,6 +238,12 @@ def test_a_renamed_field_of_protobuf_stops_an_output_until_it_is_listed(topic):
     renamed = topic.protobuf("message R { string mail = 1; string name = 2; }")
     topic.write([*values, renamed(field(1, MARKER.encode()))])
     assert b"add value.mail to --drop" in run("value.email", status=1)
+    answer = topic.registry.answer
+    topic.registry.answer = lambda path, login: (
+        (503, {"message": "down"}) if path.startswith("/subjects") else answer(path, login)
+    )
+    assert b"cannot check whether" in run("value.email", status=1)
+    topic.registry.answer = answer
     run("value.email,value.mail")
     assert_no_marker(topic.out)
     got = (topic.out / "t-0.jsonl").read_text().splitlines()
@@ -495,6 +501,30 @@ def test_a_follower_of_an_empty_topic_checks_its_first_record(tmp_path, name, fl
     assert (run.returncode, b"value.emial" in said) == ((0, False), (2, True))[name == "emial"]
     assert has_lines(out) == (name == "email")
     assert not any(MARKER.encode() in file.read_bytes() for file in out.glob("*.*"))
+
+
+@pytest.mark.parametrize("name", ["email", "emial"])
+def test_the_first_record_is_in_a_topic_that_appears_later(tmp_path, name):
+    out = tmp_path / "out"
+    with Scripted(BUILD / "tests/backup/cluster") as brokers:
+        brokers.tell("create t1 1")
+        words = "replay", "-b", brokers.address, "-t^t.*", "--to", out, "-q", f"--drop=value.{name}"
+        quick = "-Xcommit.max.delay.ms=10", "-Xtopic.metadata.refresh.interval.ms=100"
+        with subprocess.Popen([KRC, *words, "--follow", *quick], stderr=subprocess.PIPE) as run:
+            try:
+                wait_until("the settings", lambda: has_settings(out))
+                brokers.tell("create t2 1")
+                brokers.tell("produce t2 0 0", TIME, f'k {{"id":7,"email":"{MARKER}"}}')
+                wait_until("the record", lambda: run.poll() is not None or has_lines(out))
+            finally:
+                run.terminate()
+            said = run.stderr.read()
+        assert (run.returncode, b"new target" in said) == ((0, False), (2, True))[name == "emial"]
+        assert not any(MARKER.encode() in file.read_bytes() for file in out.glob("*.*"))
+        # The output remembers the check, so the field may disappear from the log.
+        brokers.tell("produce t2 0 0", TIME, 'k {"id":8}')
+        brokers.tell("trim t2 0 1")
+        krc(*words, status=0 if name == "email" else 2)
 
 
 def has_settings(out):

@@ -212,7 +212,7 @@ int krc_condition_check_versions(struct krc_condition_check *check,
 {
     KRC_KEY_AND_VALUE (which)
         if (check->unsettled > 0 && check->paths->of_root[which] != 0)
-            KRC_TRY(krc_each_known_schema(decoder, which, topic, &check->latest[which],
+            KRC_TRY(krc_each_known_schema(decoder, which, topic, &check->latest[which], false,
                                           judge_by_schema, check, error));
     return KRC_OK;
 }

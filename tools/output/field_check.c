@@ -80,8 +80,8 @@ int krc_field_check_versions(struct krc_field_check *c, struct krc_field_decoder
 {
     KRC_KEY_AND_VALUE (which)
         if (((unproven_paths(c) | stars_without_schema(c)) & c->paths->of_root[which]) != 0)
-            KRC_TRY(krc_each_known_schema(decoder, which, topic, &c->latest[which], add_schema, c,
-                                          error));
+            KRC_TRY(krc_each_known_schema(decoder, which, topic, &c->latest[which], false,
+                                          add_schema, c, error));
     return KRC_OK;
 }
 

@@ -62,6 +62,7 @@ struct krc_output {
     /* The fields that are removed, and the only columns that are written.  Each may be NULL. */
     struct krc_drops *drops;
     struct krc_column_list *columns;
+    bool began_unchecked; /* some paths of `drops` had met no record and no schema */
     /* The settings that this run may replace: each name and each value, followed by a NUL. */
     struct krc_strbuf changes;
     const char *path; /* `to` without "sqlite:" */
@@ -133,9 +134,11 @@ int krc_output_check_paths(const struct krc_output *out, krc_error *error) KRC_M
 int krc_output_check_drops(const struct krc_output *out, uint64_t paths,
                            krc_error *error) KRC_MUST_USE;
 
-/* An output that has begun without records checks its paths before it writes the first ones. */
-int krc_output_check_due_drops(const struct krc_output *out, const struct krc_record *records,
-                               size_t count, krc_error *error) KRC_MUST_USE;
+/* Returns `rc`.  If that is the refusal of a path which the output has stored, it adds the way out. */
+int krc_output_advise_new_target(int rc, krc_error *error) KRC_MUST_USE;
+
+/* At the end of a run, stores that records have proven the paths of record.drop meanwhile. */
+int krc_output_store_checked_drops(struct krc_output *out, krc_error *error) KRC_MUST_USE;
 
 /* Stores `changes`.  Call it when nothing can refuse the run any more. */
 int krc_output_accept_changes(struct krc_output *out, krc_error *error) KRC_MUST_USE;
@@ -182,6 +185,10 @@ static inline int krc_sink_next_record(struct krc_sink *sink, struct krc_item *i
     return 0;
 }
 
+/* An output that has begun without records checks its paths before it writes the first ones. */
+int krc_sink_check_drops(const struct krc_sink *sink, const struct krc_record *records,
+                         size_t count, krc_error *error) KRC_MUST_USE;
+
 /* Removes the dropped fields from records that are about to be written.  Their new bytes are valid until
  * the thread's next call. */
 [[nodiscard]] static inline int krc_sink_drop_fields(const struct krc_sink *sink,
@@ -192,7 +199,7 @@ static inline int krc_sink_next_record(struct krc_sink *sink, struct krc_item *i
     struct krc_drops *drops = sink->output->drops;
     if (drops == NULL)
         return KRC_OK;
-    KRC_TRY(krc_output_check_due_drops(sink->output, records, count, error));
+    KRC_TRY(krc_sink_check_drops(sink, records, count, error));
     return krc_drops_apply(drops, sink->place, records, count, &sink->decoded->kept, error);
 }
 

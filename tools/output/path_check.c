@@ -21,10 +21,18 @@
 
 enum { NEWEST_OFFSETS = 100 };
 
+/* Records that are about to be written or printed. */
+struct records_at_hand {
+    const struct krc_topic_partition *place;
+    const struct krc_record *list;
+    size_t count;
+};
+
 struct path_check {
     const krc_config *config;          /* has the filter, and the types to decode */
     const krc_replay_options *options; /* has the partitions, or else the topics */
     const struct krc_output *out;      /* NULL: the check is for a consumer */
+    struct records_at_hand at_hand;    /* their partition may be newer than `options` */
     struct krc_scan scan;
     struct krc_topic_set topics;   /* of a run that lists no partitions */
     struct krc_offset_query *logs; /* the start and the end of each partition */
@@ -230,12 +238,36 @@ static bool begins_topic(const struct path_check *c, size_t i)
     return i == 0 || strcmp(c->logs[i].topic, c->logs[i - 2].topic) != 0;
 }
 
+static int add_records_at_hand(struct krc_field_check *fields, struct krc_field_finder *finder,
+                               struct records_at_hand records, krc_error *error)
+{
+    for (size_t i = 0; i < records.count; i++) {
+        krc_finder_move(finder, records.place, &records.list[i]);
+        KRC_TRY(krc_field_check_record(fields, finder, false, error));
+    }
+    return KRC_OK;
+}
+
+/* Returns 1 if these records prove the paths.  They usually do, and nothing else has to be read. */
+static int prove_drops(const struct krc_drops *drops, uint64_t paths,
+                       struct krc_field_decoder *decoder, struct records_at_hand records,
+                       krc_error *error)
+{
+    KRC_AUTO(krc_field_check_close)
+    struct krc_field_check check = {krc_drops_paths(drops), .expected = paths};
+    KRC_AUTO(krc_finder_close) struct krc_field_finder finder;
+    krc_finder_open(&finder, check.paths, decoder);
+    KRC_TRY(add_records_at_hand(&check, &finder, records, error));
+    return krc_field_check_is_proven(&check);
+}
+
 /* The cheaper ways to prove a path come first. */
 static int sample_fields(struct path_check *c, krc_error *error)
 {
     enum { FIRST_COMMIT_BYTES = 128 << 20 };
     c->bytes_left = FIRST_COMMIT_BYTES;
     c->stops_when_settled = false;
+    KRC_TRY(add_records_at_hand(c->fields, &c->finder, c->at_hand, error));
     KRC_TRY(read_logs(c, NEWEST, error));
     for (size_t i = 0; i < c->count; i += 2)
         if (begins_topic(c, i))
@@ -389,14 +421,39 @@ int krc_output_check_drops(const struct krc_output *out, uint64_t paths, krc_err
     return paths != 0 ? check_output(out, false, paths, error) : KRC_OK;
 }
 
-int krc_output_check_due_drops(const struct krc_output *out, const struct krc_record *records,
-                               size_t count, krc_error *error)
+/* The records are written next, so here a check that has no verdict fails too. */
+static int look_for_drops(const struct krc_output *out, uint64_t paths,
+                          struct records_at_hand records, krc_error *error)
 {
+    KRC_AUTO(close_check)
+    struct path_check c = {out->config, &out->options, .out = out, .at_hand = records};
+    KRC_TRY(open_check(&c, out->config, error));
+    return check_fields(
+        &c, (struct krc_field_check){krc_drops_paths(out->drops), .expected = paths}, error);
+}
+
+int krc_output_advise_new_target(int rc, krc_error *error)
+{
+    if (rc != KRC_E_INVALID || error == NULL)
+        return rc;
+    const krc_error why = *error;
+    return krc_fail(error, rc,
+                    "%.800s; this output remembers its paths, so correct them in a new target",
+                    why.message);
+}
+
+int krc_sink_check_drops(const struct krc_sink *sink, const struct krc_record *records,
+                         size_t count, krc_error *error)
+{
+    const struct krc_output *out = sink->output;
+    const struct records_at_hand at_hand = {sink->place, records, count};
     uint64_t due = krc_drops_due_for_check(out->drops, records, count);
-    if (due == 0)
-        return KRC_OK;
-    KRC_TRY(check_output(out, false, due, error));
-    krc_drops_set_checked(out->drops, due);
+    int is_proven = due == 0 ? 1 : prove_drops(out->drops, due, out->decoder, at_hand, error);
+    KRC_TRY(is_proven);
+    if (!is_proven)
+        KRC_TRY(krc_output_advise_new_target(look_for_drops(out, due, at_hand, error), error));
+    if (due != 0)
+        krc_drops_set_checked(out->drops, due);
     return KRC_OK;
 }
 
@@ -437,7 +494,6 @@ int krc_check_texts_of_consumer(struct krc_selection *selection, struct krc_fiel
     return KRC_OK;
 }
 
-/* Usually the first records have all the fields, and nothing else has to be read. */
 int krc_check_drops_of_consumer(struct krc_drops *drops, struct krc_field_decoder *decoder,
                                 const struct krc_topic_partition *place,
                                 const struct krc_record *records, size_t count, const krc *consumer,
@@ -447,15 +503,9 @@ int krc_check_drops_of_consumer(struct krc_drops *drops, struct krc_field_decode
     if (due == 0)
         return KRC_OK;
     const struct krc_field_check check = {krc_drops_paths(drops), .expected = due};
-    KRC_AUTO(krc_field_check_close) struct krc_field_check first = check;
-    KRC_AUTO(krc_finder_close) struct krc_field_finder finder;
-    krc_finder_open(&finder, check.paths, decoder);
     krc_drops_set_checked(drops, due);
-    for (size_t i = 0; i < count; i++) {
-        krc_finder_move(&finder, place, &records[i]);
-        KRC_TRY(krc_field_check_record(&first, &finder, false, error));
-    }
-    return krc_field_check_is_proven(&first)
-               ? KRC_OK
-               : check_consumer(consumer, config, NULL, &check, error);
+    int is_proven =
+        prove_drops(drops, due, decoder, (struct records_at_hand){place, records, count}, error);
+    KRC_TRY(is_proven);
+    return is_proven ? KRC_OK : check_consumer(consumer, config, NULL, &check, error);
 }

@@ -265,18 +265,21 @@ static int plan_change(struct krc_output *out, const struct setting *now, krc_er
     return krc_strbuf_check(&out->changes, error);
 }
 
+static int store_setting(const struct krc_output *out, const char *name, const char *value,
+                         krc_error *error)
+{
+    if (out->journals != NULL)
+        return krc_journals_change_setting(out->journals, name, value, error);
+    KRC_TRY(krc_store_begin(out->db, error));
+    return krc_store_end(out->db, krc_store_set_setting(out->db, name, value, error), error);
+}
+
 int krc_output_accept_changes(struct krc_output *out, krc_error *error)
 {
     const char *name = krc_built(&out->changes), *end = name + out->changes.buffer.len;
     for (const char *value; name < end; name = value + strlen(value) + 1) {
         value = name + strlen(name) + 1;
-        if (out->journals != NULL) {
-            KRC_TRY(krc_journals_change_setting(out->journals, name, value, error));
-        } else {
-            KRC_TRY(krc_store_begin(out->db, error));
-            KRC_TRY(
-                krc_store_end(out->db, krc_store_set_setting(out->db, name, value, error), error));
-        }
+        KRC_TRY(store_setting(out, name, value, error));
         if (strcmp(name, "decode") == 0 && out->kind.format->has_columns)
             KRC_TRY(krc_note_new_schema_file(out, error));
         if (strcmp(name, "filter") == 0)
@@ -369,9 +372,17 @@ static int check_drops(struct krc_output *out, krc_error *error)
     KRC_TRY(krc_store_get_setting(out->db, "record.drop", &text, error));
     KRC_TRY(krc_drops_added(out->drops, text, &added, error));
     krc_drops_set_checked(out->drops, was_unchecked ? 0 : ~added);
-    KRC_TRY(krc_output_check_drops(out, krc_drops_unchecked(out->drops), error));
+    int rc = krc_output_check_drops(out, krc_drops_unchecked(out->drops), error);
+    KRC_TRY(was_unchecked && added == 0 ? krc_output_advise_new_target(rc, error) : rc);
     const struct setting now = {UNCHECKED_DROPS, .value = was_unchecked ? "no" : "yes"};
     return has_unchecked_drops(out) != was_unchecked ? plan_change(out, &now, error) : KRC_OK;
+}
+
+int krc_output_store_checked_drops(struct krc_output *out, krc_error *error)
+{
+    return out->began_unchecked && !has_unchecked_drops(out)
+               ? store_setting(out, UNCHECKED_DROPS, "no", error)
+               : KRC_OK;
 }
 
 /* Refuses a store with offsets of a reader: going on from them would leave records out. */
@@ -467,5 +478,7 @@ int krc_output_check_settings(struct krc_output *out, const struct krc_cluster_h
     for (size_t i = 0; i < OUTPUT_OPTION_COUNT; i++)
         if (output_options[i].repeated_in == NULL)
             KRC_TRY(list_option(&list, out, &output_options[i], error));
-    return store_or_compare(out, all, here, error);
+    KRC_TRY(store_or_compare(out, all, here, error));
+    out->began_unchecked = has_unchecked_drops(out);
+    return KRC_OK;
 }

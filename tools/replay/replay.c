@@ -366,6 +366,8 @@ static int prepare_and_work(struct krc_replay_run *run, krc_error *error)
         rc = run->rc;
     if (rc >= 0)
         rc = krc_committer_store_cluster(&run->committer, error);
+    if (rc >= 0 && !run->options->recover)
+        rc = krc_output_store_checked_drops(&run->output, error);
     if (rc >= 0)
         rc = take_guard_step(run, krc_file_guard_end, error);
     if (rc >= 0)

@@ -61,7 +61,7 @@ void krc_each_type_at(const struct krc_described *schema, const struct krc_path 
 }
 
 int krc_each_known_schema(struct krc_field_decoder *decoder, enum krc_record_field which,
-                          const char *topic, const struct krc_writer_schema *usual,
+                          const char *topic, const struct krc_writer_schema *usual, bool needs_all,
                           krc_known_schema_fn *each, void *arg, krc_error *error)
 {
     struct krc_writer_schema schema;
@@ -72,10 +72,14 @@ int krc_each_known_schema(struct krc_field_decoder *decoder, enum krc_record_fie
     KRC_AUTO(krc_described_free) struct krc_described named = {}; /* names a Protobuf message */
     KRC_TRY(krc_describe_schema(&named, usual, error));
     struct krc_versions versions = {};
+    krc_error why = {};
     int rc = krc_field_decoder_find_versions(decoder, which, topic,
-                                             usual->self != NULL ? usual : NULL, &versions, error);
+                                             usual->self != NULL ? usual : NULL, &versions, &why);
     KRC_AUTO_PTR(free) const void **list = versions.list;
-    KRC_TRY(rc);
+    if (rc == 0 && needs_all && (why.code == KRC_E_IO || why.code == KRC_E_TIMEOUT))
+        rc = why.code;
+    if (rc < 0)
+        return krc_return(rc, &why, error);
     for (size_t i = versions.count; i-- > 0;) {
         schema = krc_version_at(&versions, i, named.root.record);
         if (schema.self != NULL && (rc = each(arg, which, &schema, error)) != 0)

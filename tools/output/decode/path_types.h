@@ -32,9 +32,10 @@ typedef int krc_known_schema_fn(void *arg, enum krc_record_field which,
                                 const struct krc_writer_schema *schema, krc_error *error);
 
 /* Calls `each` for the schema of a file, or for the registry's versions of a topic's subject, the newest
- * first.  `usual` is the schema of some record; its `self` may be NULL. */
+ * first.  `usual` is the schema of some record; its `self` may be NULL.  `needs_all`: a registry that fails
+ * for the moment is an error. */
 int krc_each_known_schema(struct krc_field_decoder *decoder, enum krc_record_field which,
-                          const char *topic, const struct krc_writer_schema *usual,
+                          const char *topic, const struct krc_writer_schema *usual, bool needs_all,
                           krc_known_schema_fn *each, void *arg, krc_error *error) KRC_MUST_USE;
 
 #endif

@@ -143,8 +143,11 @@ static int check_new_schema(const struct krc_renames *r, const struct krc_topic_
         return KRC_OK;
     struct version_comparison c = {krc_field_decoder_drops(r->decoder, r->which), &own.root,
                                    .dropped_as = -1};
-    int rc = krc_each_known_schema(r->decoder, r->which, place->topic, schema, compare_with_version,
-                                   &c, error);
+    int rc = krc_each_known_schema(r->decoder, r->which, place->topic, schema, true,
+                                   compare_with_version, &c, error);
+    if (rc == KRC_E_IO || rc == KRC_E_TIMEOUT)
+        krc_error_in(error, "cannot check whether a field of --drop has another name in \"%s\"",
+                     place->topic);
     if (rc >= 0 && c.dropped_as >= 0 && (rc = krc_strbuf_check(&c.path, error)) >= 0)
         rc = krc_fail(
             error, KRC_E_MISMATCH,
