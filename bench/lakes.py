@@ -38,9 +38,9 @@ JOBS = {
 TEXT = f"""
 ## Flat rows, dropped fields and directories
 
-`make bench-lakes`. One partition of a log directory has {RECORDS:,} orders with eleven fields, which
-go into a new output of Parquet with one job. Each figure is the least of {RUNS} runs. The ratio is
-to the nested form, without these flags.
+`make bench-lakes`. One partition of a log directory has {RECORDS:,} orders with eleven fields,
+which go into a new output of Parquet with one job. Each figure is the least of {RUNS} runs. The
+ratio is to the nested form, without these flags.
 """
 
 

@@ -65,7 +65,7 @@ struct Dropping {
         using Out = pb::io::CodedOutputStream;
         if (wire.type() == Lite::WIRETYPE_START_GROUP) {
             message(type, wire.bytes, set);
-            return put({wire.bytes.data() + wire.bytes.size(), wire.rest.data()});
+            return put({wire.bytes.end(), wire.rest.begin()});
         }
         char *length = out, *start = out += Out::VarintSize64(wire.bytes.size());
         message(type, wire.bytes, set);
@@ -92,7 +92,7 @@ struct Dropping {
         const bool is_fixed =
             wire.type() == Lite::WIRETYPE_FIXED32 || wire.type() == Lite::WIRETYPE_FIXED64;
         if (wire.type() == Lite::WIRETYPE_START_GROUP)
-            put({wire.bytes.data() + wire.bytes.size(), wire.rest.data()});
+            put({wire.bytes.end(), wire.rest.begin()});
         else
             out = std::fill_n(out, is_fixed ? wire.bytes.size() : 1, 0);
     }
@@ -130,7 +130,7 @@ struct Dropping {
     void field(const Field &f, std::string_view tag, const Wire &wire, uint64_t set)
     {
         if (set == 0 || f.message == nullptr)
-            return put({tag.data(), wire.rest.data()});
+            return put({tag.begin(), wire.rest.begin()});
         require(wire.type() == f.wire_type);
         if (f.is_map)
             return entry(f, tag, wire, set);
@@ -154,7 +154,7 @@ struct Dropping {
                 seek(type, wire.number() < last ? type.by_number.begin() : place, wire.number());
             if (place == type.by_number.end() || (*place)->number != wire.number()) {
                 empties_unknown = empties_unknown ? *empties_unknown : may_be_unknown(type, set);
-                put(*empties_unknown ? tag : std::string_view{tag.data(), wire.rest.data()});
+                put(*empties_unknown ? tag : std::string_view{tag.begin(), wire.rest.begin()});
                 if (*empties_unknown)
                     put_empty(wire);
             } else if (type.form == Form::ANY && wire.number() == 2) {
