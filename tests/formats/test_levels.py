@@ -101,7 +101,7 @@ def test_levels(tmp_path, levels, stored, directory):
         ("value._a", "begins with _"),
         (".a=value.a", "begins with ."),
         ("a/b=value.a", "invalid name"),
-        ("=value.a", "invalid name"),
+        ("=value.a", "is empty"),
         ("value.l[]", "name one item"),
         ("offset", "its own directory"),
         ("a=key,b=key,c=key,d=key,e=key,f=key,g=key,hour", "at most 8"),

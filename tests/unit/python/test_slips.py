@@ -103,6 +103,13 @@ def test_a_url_or_a_setting_as_the_value_of_any_flag(run, command):
             run(*command, flag, form.format(choose(PASSWORDS)))
 
 
+@pytest.mark.parametrize("flag", ["--columns", "--partition-by", "--drop"])
+def test_a_url_in_a_list_of_paths(run, flag):
+    for password in PASSWORDS:
+        url = f"s3://{LOGIN.format(password)}/key"
+        assert run("replay", *READ[1:5], "--to", "out", flag, url).returncode == 2
+
+
 @pytest.mark.parametrize("password", PASSWORDS)
 def test_a_url_with_a_password(run, password):
     login = LOGIN.format(password)

@@ -213,14 +213,16 @@ int krc_paths_take_list(struct krc_paths *paths, const char *text, const char *f
                     KRC_PATHS_MAX);
 }
 
-/* A path before the sign is more likely a condition in the wrong flag, which gets another message. */
+/* A path before the sign is more likely a condition in the wrong flag, which gets another message.
+ * A URL stays whole, so that the message can hide its password. */
 int krc_take_column_name(struct krc_paths *paths, const char **text, struct krc_bytes *name,
                          const char *flag, krc_error *error)
 {
     const char *start = *text + strspn(*text, " ");
     size_t len = strcspn(start, "=,[\"");
     *name = (struct krc_bytes){};
-    if (start[len] != '=' || krc_has_prefix(start, "key.") || krc_has_prefix(start, "value."))
+    if (start[len] != '=' || krc_has_prefix(start, "key.") || krc_has_prefix(start, "value.") ||
+        memmem(start, len, "://", 3) != NULL)
         return KRC_OK;
     *text = start + len + 1;
     while (len > 0 && start[len - 1] == ' ')

@@ -105,9 +105,8 @@ static int check_name(const char *name, size_t len, const struct krc_path *path,
 /* Takes [NAME=]PATH. */
 static int take_field(struct krc_partitioning *p, const char **text, krc_error *error)
 {
-    struct krc_bytes name = {(const uint8_t *)*text, strcspn(*text, "=,[\"")};
-    bool is_named = (*text)[name.len] == '=';
-    *text += is_named ? name.len + 1 : 0;
+    struct krc_bytes name;
+    KRC_TRY(krc_take_column_name(&p->paths, text, &name, FLAG, error));
     bool is_word = strcspn(*text, ".[") >= strcspn(*text, ",");
     int index = krc_paths_take(&p->paths, text, KRC_SIGNS_OF_LISTS, FLAG, error);
     if (index == KRC_E_INVALID && is_word)
@@ -126,11 +125,9 @@ static int take_field(struct krc_partitioning *p, const char **text, krc_error *
                         "invalid path in " FLAG " \"%.200s\": name one item of an array, as in "
                         "[0], and write a name that contains = or ! as [\"NAME\"]",
                         path->text);
-    if (!is_named)
+    if (name.data == NULL)
         name = krc_last_name_of(path, path->count);
-    const char *kept = krc_arena_text(&p->paths.arena, name);
-    if (kept == NULL)
-        return krc_fail_nomem(error, name.len);
+    const char *kept = (const char *)name.data;
     KRC_TRY(check_name(kept, name.len, path, error));
     return add_level(p, (struct krc_directory_level){KRC_DIRECTORY_OF_FIELD, kept, path}, error);
 }
