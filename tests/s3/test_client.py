@@ -213,6 +213,7 @@ def test_listings_are_paged(prefix, proxy, log):
     def small_pages(request):
         if request.kind == "list" and "max-keys" not in request.path:
             request.path += "&max-keys=2"
+        request.path = request.path.replace("max-keys=1000", "max-keys=2")
         return proxy.forward_as_root(request)
 
     proxy.answer = small_pages

@@ -222,10 +222,12 @@ def test_commits_around_the_one_listing_of_objects(prefix, proxy, log, is_listed
 
     def commit_meanwhile(request):
         response = proxy.forward(request)
-        if request.kind != "list" or "max-keys" in request.path or "_krc" in request.path:
+        if request.kind != "list" or "max-keys=1000" not in request.path or "_krc" in request.path:
             return response
         listings.append(request.path)
+        proxy.answer = proxy.forward
         replay(log, prefix, *BY_HOUR)
+        proxy.answer = commit_meanwhile
         return proxy.forward(request) if is_listed else response
 
     proxy.answer = commit_meanwhile
