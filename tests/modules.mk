@@ -45,6 +45,7 @@ TESTS_migrate/match            := unit/admin/migrate/%
 TESTS_migrate/translate        := py/translate py/cutover py/ordinary_copies py/moved_producers
 TESTS_output/arrow             := unit/consumer/test_success
 TESTS_output/columns           := cli/replay cli/releases
+TESTS_output/fields            := cli/replay py/slips
 TESTS_output/journal           := backup/runs backup/page
 TESTS_output/parquet           := cli/replay cli/releases
 TESTS_output/schema            := cli/replay cli/releases
@@ -64,7 +65,7 @@ TESTS_window                   := py/%windows py/bounds py/times py/starts
 
 # Most tests of these modules need servers or engines that are downloaded, so `make test` only names them.
 $(foreach m,archive/s3 kafka/security/aws output/journal replay/journal,$(eval MORE_$m := check-s3))
-$(foreach m,arrow columns decode parquet schema,$(eval MORE_output/$m := check-formats))
+$(foreach m,arrow columns decode fields parquet schema,$(eval MORE_output/$m := check-formats))
 MORE_output/decode += check-decoding
 MORE_python/krc/confluent  := check-confluent
 MORE_python/krc/sql/stacks := check-brokers SCENARIOS=sql

@@ -58,6 +58,8 @@ def exact(state):
             result[path] = path.replace("_krc/newest-point", data.decode().split("\n")[0]) in files
         elif not re.search(r"\.db-(wal|shm|journal)$|[.-]lock$|/_krc/points/\d+$", path):
             result[path] = data
+    if "settings" in result:  # a fault may put off the check of --drop until the first record
+        result["settings"] = [s for s in result["settings"] if s["name"] != "record.drop.unchecked"]
     return result
 
 

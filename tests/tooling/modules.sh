@@ -29,7 +29,7 @@ all=$(tests_in '' | sort)
 same 'the list of tests' 2 "$(echo "$all" | grep -cE 'cli/stop.sh|fault/test_alloc')"
 same 'each test is in exactly one part' "$all" "$({ tests_in quick && tests_in long; } | sort)"
 
-{ grep -hE 'SCENARIOS=|BROKER_RUN|check.py' .ci/run tests/tests.mk && make -s print-SLOW_SCENARIOS; } |
+{ grep -hE 'SCENARIOS=|BROKER_RUN|check.py' .ci/run tests/tests.mk tests/slow.mk && make -s print-SLOW_SCENARIOS; } |
     grep -oE '[a-z-]+' >"$dir/named"
 same 'scenarios with real brokers that nothing runs' '' "$(
     sed -n 's/^    "\([a-z-]*\)": .*/\1/p' tests/kafka/check.py | grep -vxFf "$dir/named"
