@@ -7,22 +7,25 @@ SLOW_SCENARIOS := years frameworks disasters standby restore-kills stress cluste
                   refused secure kerberos pool advice views offsets decode segments takeover
 
 # Each part is quoted, because it may have arguments.  The longest ones come first.
-UNSAMPLED := 'check-s3 ONLY=-mone_broker' 'check-s3 ONLY=-mthree_brokers' check-mirror check-sanitized \
-             check-conformance-all check-versions check-translate check-pip check-engines \
+UNSAMPLED := 'check-s3 ONLY=-mone_broker' 'check-s3 ONLY=-mthree_brokers' check-mirror \
+             check-versions check-translate check-pip check-engines \
              $(SLOW_SCENARIOS:%='check-brokers SCENARIOS=%') check-upgrade-lakehouse check-debezium \
-             check-reproducible check-static check-cmake check-newest model-full check-editions \
+             check-static check-cmake check-newest model-full check-editions \
              check-site check-old-sqlite check-pydantic check-prometheus
 # Kafka Streams purges its topics by the clock, so this part runs last, with nothing beside it.
 ALONE := 'check-brokers SCENARIOS=nights'
-EXHAUSTIVE_PARTS := soak coverage check-fresh mutants mutants-sql check-minimal \
+EXHAUSTIVE_PARTS := soak coverage check-fresh mutants mutants-sql check-minimal check-reproducible \
+                    check-sanitized check-conformance-all \
                     $(MACHINES:%='check-arch MACHINES=%') $(UNSAMPLED)
 
 # $(call one_of,WORDS) chooses a word by the seed.
 SLOW_SEED = $(or $(SEED),$(shell date +%Y%j))
 one_of    = $(word $(shell expr $(SLOW_SEED) % $(words $1) + 1),$1)
-SAMPLED_PARTS = 'soak SEED=$(SLOW_SEED) SAMPLE=4 MINUTES=5' \
+SAMPLED_PARTS = 'check-sanitized PART=quick' 'soak SEED=$(SLOW_SEED) SAMPLE=4 MINUTES=5' \
+                'check-conformance SEED=$(SLOW_SEED)' \
                 $(patsubst %,'% SEED=$(SLOW_SEED) SAMPLE=5',mutants mutants-sql) \
-                'check-arch MACHINES=$(call one_of,$(MACHINES)) PART=quick' 'check-minimal PART=quick' \
+                'check-arch MACHINES=$(call one_of,$(MACHINES)) PART=quick' \
+                '$(call one_of,check-minimal check-reproducible) PART=quick' \
                 'check-fresh RELEASES=$(call one_of,forky trixie bookworm) PARTS="demo check packages installed image"' \
                 $(UNSAMPLED)
 

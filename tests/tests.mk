@@ -440,7 +440,7 @@ SLOW_WITH_ASAN := $(addprefix build/asan/tests/unit/,admin/migrate/test_random k
 check-sanitized: ## the command, formats, the simulation and real brokers, with ASan and UBSan
 	+@scripts/tally check-sanitized \
 	    $(patsubst %,"$(MAKE) --no-print-directory VARIANT=asan %",all command) \
-	    "$(MAKE) --no-print-directory VARIANT=asan unit UNIT='$(SLOW_WITH_ASAN)'" \
+	    "$(MAKE) --no-print-directory VARIANT=asan unit PART= UNIT='$(SLOW_WITH_ASAN)'" \
 	    "$(MAKE) --no-print-directory check-formats WRITER=build/asan/krc" \
 	    "$(MAKE) --no-print-directory VARIANT=asan simulate SEEDS=200 FIRST_SEED=1001" \
 	    "$(MAKE) --no-print-directory VARIANT=asan check-brokers SCENARIOS='online secure offsets'"
