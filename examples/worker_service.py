@@ -12,7 +12,7 @@ import signal
 import sys
 import threading
 from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
-from itertools import dropwhile
+from itertools import dropwhile, takewhile
 
 import krc
 
@@ -59,8 +59,10 @@ def on_event(event: krc.Event) -> None:
 
 
 def collect(timeout: float) -> None:
-    """Forgets the jobs that have ended.  A worker's exception ends the service."""
-    for job in wait(jobs, timeout, FIRST_COMPLETED).done:
+    """Forgets the jobs that have ended.  A worker's exception ends the service.  A job can overtake
+    one whose thread is still waking up; it then stays, so that give_up() stops at it."""
+    ended = wait(jobs, timeout, FIRST_COMPLETED).done
+    for job in ended.intersection(takewhile(lambda job: job.running() or job.done(), jobs)):
         del jobs[job]
         if not job.cancelled():
             job.result()

@@ -1,11 +1,14 @@
 """Each consuming example on a busy topic, ended by SIGTERM and by SIGKILL, and run again."""
 import contextlib
 import re
+import runpy
 import signal
 import sqlite3
 import subprocess
 import sys
+import threading
 import time
+from concurrent.futures import Future
 from pathlib import Path
 
 import pytest
@@ -91,6 +94,17 @@ def test_each_record_is_printed(site, name, number):
         until(lambda: committed(offsets) == site.end)
     assert sorted({*first, *site.printed()}) == site.records and 0 not in site.printed()
     assert number == signal.SIGKILL or not {*first} & {*site.printed()}
+
+
+def test_a_stop_keeps_the_job_that_a_newer_one_has_overtaken():
+    service = runpy.run_path("examples/worker_service.py")
+    waking, finished, queued = Future(), Future(), Future()
+    finished.set_result(None)
+    service["jobs"].update(dict.fromkeys([waking, finished, queued]))
+    service["collect"](0)
+    threading.Timer(0.1, lambda: waking.cancelled() or waking.set_result(None)).start()
+    service["give_up"]([*service["jobs"]])
+    assert queued.cancelled() and not waking.cancelled()
 
 
 @signals
