@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/crc.h"
+#include "util/varint.h"
 
 /* Positions in the header. */
 enum {
@@ -24,19 +25,10 @@ enum {
 /* NUMBERS_MAX bounds the bytes that a record's lengths, deltas and attributes take. */
 enum { CODEC_BITS = 0x07, TRANSACTIONAL_BIT = 0x10, NUMBERS_MAX = 36 };
 
-static uint8_t *put_varint(uint8_t *out, int64_t number)
-{
-    uint64_t raw = number < 0 ? ~((uint64_t)number << 1) : (uint64_t)number << 1;
-    for (; raw >= 0x80; raw >>= 7)
-        *out++ = (uint8_t)(raw | 0x80);
-    *out++ = (uint8_t)raw;
-    return out;
-}
-
 static size_t varint_size(int64_t number)
 {
     uint8_t bytes[10];
-    return (size_t)(put_varint(bytes, number) - bytes);
+    return (size_t)(krc_write_zigzag(bytes, number) - bytes);
 }
 
 static uint8_t *put_raw(uint8_t *out, struct krc_bytes bytes)
@@ -48,8 +40,8 @@ static uint8_t *put_raw(uint8_t *out, struct krc_bytes bytes)
 
 static uint8_t *put_nullable(uint8_t *out, struct krc_bytes bytes)
 {
-    return bytes.data == NULL ? put_varint(out, -1)
-                              : put_raw(put_varint(out, (int64_t)bytes.len), bytes);
+    return bytes.data == NULL ? krc_write_zigzag(out, -1)
+                              : put_raw(krc_write_zigzag(out, (int64_t)bytes.len), bytes);
 }
 
 static size_t payload_size(const struct krc_record *record)
@@ -74,11 +66,11 @@ int krc_builder_add(struct krc_builder *b, const struct krc_record *r, krc_error
     size_t size = 1 + varint_size(delta) + varint_size(b->count) +
                   varint_size((int64_t)r->key.len) + varint_size((int64_t)r->value.len) +
                   varint_size(r->header_count) + payload_size(r);
-    uint8_t *out = put_varint(b->plain.data + at, (int64_t)size);
+    uint8_t *out = krc_write_zigzag(b->plain.data + at, (int64_t)size);
     *out++ = 0; /* attributes */
-    out = put_varint(put_varint(out, delta), b->count++);
+    out = krc_write_zigzag(krc_write_zigzag(out, delta), b->count++);
     out = put_nullable(put_nullable(out, r->key), r->value);
-    out = put_raw(put_varint(out, r->header_count), r->headers);
+    out = put_raw(krc_write_zigzag(out, r->header_count), r->headers);
     b->plain.len = (size_t)(out - b->plain.data);
     if (b->max_timestamp < r->timestamp_ms)
         b->max_timestamp = r->timestamp_ms;

@@ -140,6 +140,10 @@ int krc_output_advise_new_target(int rc, krc_error *error) KRC_MUST_USE;
 /* At the end of a run, stores that records have proven the paths of record.drop meanwhile. */
 int krc_output_store_checked_drops(struct krc_output *out, krc_error *error) KRC_MUST_USE;
 
+/* Stores a setting of the output, in a transaction of its own. */
+int krc_output_store_setting(const struct krc_output *out, const char *name, const char *value,
+                             krc_error *error) KRC_MUST_USE;
+
 /* Stores `changes`.  Call it when nothing can refuse the run any more. */
 int krc_output_accept_changes(struct krc_output *out, krc_error *error) KRC_MUST_USE;
 

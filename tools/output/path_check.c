@@ -290,11 +290,6 @@ static int check_fields(struct path_check *c, struct krc_field_check given, krc_
     return krc_field_check_refuse(&fields, error);
 }
 
-static uint64_t all_of(const struct krc_paths *paths)
-{
-    return UINT64_MAX >> (KRC_PATHS_MAX - paths->count);
-}
-
 /* A condition may be about a rare field, so all records count. */
 static int look_for_paths(struct path_check *c, krc_error *error)
 {
@@ -377,7 +372,7 @@ static int check_new_output(struct path_check *c, krc_error *error)
     if (out->columns != NULL && out->config->checks_filter_paths)
         KRC_TRY(check_fields(
             c,
-            (struct krc_field_check){&out->columns->paths, all_of(&out->columns->paths),
+            (struct krc_field_check){&out->columns->paths, krc_all_paths(&out->columns->paths),
                                      out->columns, .needs_schemas = out->kind.format->has_columns},
             error));
     if (krc_partitioning_data_paths(out->partitioning) != 0)

@@ -10,6 +10,7 @@
 #include "base/metrics/stats.h"
 #include "base/random.h"
 #include "base/vec.h"
+#include "output/decode/unreadable.h"
 #include "output/hive_value.h"
 #include "output/letter_case.h"
 #include "util/cleanup.h"
@@ -71,13 +72,6 @@ static void report_lack(const struct krc_placement *p, enum lack lack, long long
     send_note(p, lack == UNREADABLE ? KRC_KIND_NULL_ROWS : KRC_KIND_REMARK, "", text);
 }
 
-static bool is_power_of_ten(long long number)
-{
-    while (number >= 10 && number % 10 == 0)
-        number /= 10;
-    return number == 1;
-}
-
 /* A follower may never end, so it reports whenever a count has grown tenfold.  The message has no part
  * of the data, which may have fields that must not be shown. */
 static void count_lack(struct krc_placement *p, enum lack lack, const struct krc_field_finder *f)
@@ -87,7 +81,7 @@ static void count_lack(struct krc_placement *p, enum lack lack, const struct krc
     if (lack == UNREADABLE)
         krc_stats_count(p->out->config->stats, f->place->topic, f->place->partition,
                         KRC_STAT_WRONG_VALUES, 1);
-    if (records > 1 && (!p->out->options.follow || !is_power_of_ten(records)))
+    if (records > 1 && (!p->out->options.follow || !krc_is_power_of_ten(records)))
         return;
     snprintf(example, sizeof example, " so far, last at offset %lld of %s-%d",
              (long long)f->record->offset, f->place->topic, (int)f->place->partition);

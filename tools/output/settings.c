@@ -265,7 +265,7 @@ static int plan_change(struct krc_output *out, const struct setting *now, krc_er
     return krc_strbuf_check(&out->changes, error);
 }
 
-static int store_setting(const struct krc_output *out, const char *name, const char *value,
+int krc_output_store_setting(const struct krc_output *out, const char *name, const char *value,
                          krc_error *error)
 {
     if (out->journals != NULL)
@@ -279,7 +279,7 @@ int krc_output_accept_changes(struct krc_output *out, krc_error *error)
     const char *name = krc_built(&out->changes), *end = name + out->changes.buffer.len;
     for (const char *value; name < end; name = value + strlen(value) + 1) {
         value = name + strlen(name) + 1;
-        KRC_TRY(store_setting(out, name, value, error));
+        KRC_TRY(krc_output_store_setting(out, name, value, error));
         if (strcmp(name, "decode") == 0 && out->kind.format->has_columns)
             KRC_TRY(krc_note_new_schema_file(out, error));
         if (strcmp(name, "filter") == 0)
@@ -381,7 +381,7 @@ static int check_drops(struct krc_output *out, krc_error *error)
 int krc_output_store_checked_drops(struct krc_output *out, krc_error *error)
 {
     return out->began_unchecked && !has_unchecked_drops(out)
-               ? store_setting(out, UNCHECKED_DROPS, "no", error)
+               ? krc_output_store_setting(out, UNCHECKED_DROPS, "no", error)
                : KRC_OK;
 }
 

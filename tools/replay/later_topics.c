@@ -64,10 +64,7 @@ static int store_first_topics(struct krc_replay_run *run, krc_error *error)
     for (size_t i = 0; i < run->first_topics.count; i++)
         krc_build(&text, "%s\n", krc_topic_set_name(&run->first_topics, i));
     KRC_TRY(krc_strbuf_check(&text, error));
-    return run->output.journals != NULL
-               ? krc_journals_change_setting(run->output.journals, FIRST_TOPICS_SETTING,
-                                             krc_built(&text), error)
-               : krc_run_store_setting(run, FIRST_TOPICS_SETTING, krc_built(&text), error);
+    return krc_output_store_setting(&run->output, FIRST_TOPICS_SETTING, krc_built(&text), error);
 }
 
 /* ---- Extending it ---------------------------------------------------------------------------- */

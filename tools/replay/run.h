@@ -173,7 +173,8 @@ void krc_run_end(struct krc_replay_run *run);
 /* If `rc` is an error, reports it and ends the run: the whole job has failed, not one partition. */
 void krc_run_end_if_failed(struct krc_replay_run *run, int rc, const krc_error *error);
 
-/* Stores a setting of the output, in a transaction of its own. */
+/* Stores a setting in the run's own store, in a transaction of its own.  For a bucket, that store is only
+ * in memory; see krc_output_store_setting. */
 int krc_run_store_setting(struct krc_replay_run *run, const char *name, const char *value,
                           krc_error *error) KRC_MUST_USE;
 

@@ -5,12 +5,12 @@
  */
 #include "output/columns/shredder.h"
 
-#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "base/utf8.h"
 #include "output/columns/scalar.h"
+#include "output/decode/field_path.h"
 #include "output/schema/match.h"
 #include "util/utf8_check.h"
 
@@ -397,19 +397,6 @@ static const struct krc_json_shape *shape_of_document(const struct krc_visitor *
 
 /* ---- Fields that no schema declares ---------------------------------------------------------- */
 
-/* A message shows the path in quotes of the shell, and a producer has chosen the name. */
-static void build_step(struct krc_strbuf *path, struct krc_bytes name)
-{
-    bool is_plain = name.len > 0;
-    for (size_t i = 0; i < name.len; i++)
-        is_plain &= isalnum(name.data[i]) || name.data[i] == '_' || name.data[i] == '-' ||
-                    name.data[i] >= 0x80;
-    krc_build(path, is_plain ? "." : "[\"");
-    for (const uint8_t *c = name.data; c < name.data + name.len; c++)
-        krc_build(path, *c < ' ' || strchr("\"\\'", *c) != NULL ? "\\u%04x" : "%c", *c);
-    krc_build(path, "%s", is_plain ? "" : "\"]");
-}
-
 static void build_path(struct krc_strbuf *path, const struct krc_column *c)
 {
     if (c->parent->parent == NULL) {
@@ -420,7 +407,7 @@ static void build_path(struct krc_strbuf *path, const struct krc_column *c)
     if (c->parent->type.kind != KRC_TYPE_RECORD)
         krc_build(path, c->parent->type.kind == KRC_TYPE_LIST ? "[]" : ".KEY");
     else if (!c->type.is_branch)
-        build_step(path, krc_bytes_of(krc_field_name_of(&c->type)));
+        krc_build_path_step(path, krc_bytes_of(krc_field_name_of(&c->type)));
 }
 
 static bool has_whole_record(const struct krc_column *column)
@@ -472,7 +459,7 @@ static void note_undeclared(struct krc_visitor *visitor, struct krc_bytes name)
                          : record->type.use == KRC_ALL_USED && !has_own_column(s, record, name);
     if (is_wanted && s->first_undeclared.buffer.len == 0 && s->whole.depth == 0) {
         build_path(&s->first_undeclared, record);
-        build_step(&s->first_undeclared, name);
+        krc_build_path_step(&s->first_undeclared, name);
     }
     s->misses_field |= is_wanted;
 }

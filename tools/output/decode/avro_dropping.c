@@ -6,6 +6,7 @@
  */
 #include "output/decode/avro.h"
 #include "output/decode/dropping.h"
+#include "util/varint.h"
 
 struct avro_dropping {
     struct krc_decoding *d;
@@ -19,13 +20,10 @@ static void put_bytes(struct avro_dropping *a, const void *bytes, size_t len)
         a->d->rc = krc_buffer_append(a->x->out, bytes, len, a->d->error);
 }
 
-static void put_count(struct avro_dropping *a, uint64_t count)
+static void put_count(struct avro_dropping *a, int count)
 {
-    uint8_t bytes[10], *end = bytes;
-    for (count *= 2; count >= 0x80; count >>= 7)
-        *end++ = (uint8_t)(count | 0x80);
-    *end++ = (uint8_t)count;
-    put_bytes(a, bytes, (size_t)(end - bytes));
+    uint8_t bytes[KRC_VARINT_MAX];
+    put_bytes(a, bytes, (size_t)(krc_write_zigzag(bytes, count) - bytes));
 }
 
 /* Copies the input up to `from`, and leaves out what has been read since. */
@@ -161,7 +159,7 @@ static void empty_avro(struct avro_dropping *a, const struct krc_avro_type *type
         pass_avro(d, type, depth);
         cut_from(a, start);
         if (null >= 0)
-            put_count(a, (uint64_t)null);
+            put_count(a, null);
         else
             put_empty(a, type, (size_t)(d->in.p - start));
     }

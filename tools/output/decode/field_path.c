@@ -3,6 +3,7 @@
  */
 #include "output/decode/field_path.h"
 
+#include <ctype.h>
 #include <stdio.h>
 
 #include "base/secrets.h"
@@ -241,6 +242,19 @@ struct krc_bytes krc_last_name_of(const struct krc_path *path, int steps)
         if (path->steps[steps].index == KRC_STEP_MEMBER)
             return path->steps[steps].name;
     return krc_bytes_of(root_names[path->root]);
+}
+
+/* A message shows the path in quotes of the shell, and a producer has chosen the name. */
+void krc_build_path_step(struct krc_strbuf *path, struct krc_bytes name)
+{
+    bool is_plain = name.len > 0;
+    for (size_t i = 0; i < name.len; i++)
+        is_plain &= isalnum(name.data[i]) || name.data[i] == '_' || name.data[i] == '-' ||
+                    name.data[i] >= 0x80;
+    krc_build(path, is_plain ? "." : "[\"");
+    for (const uint8_t *c = name.data; c < name.data + name.len; c++)
+        krc_build(path, *c < ' ' || strchr("\"\\'", *c) != NULL ? "\\u%04x" : "%c", *c);
+    krc_build(path, "%s", is_plain ? "" : "\"]");
 }
 
 void krc_paths_free(struct krc_paths *paths)

@@ -7,6 +7,7 @@
 #include "base/arena.h"
 #include "base/buffer.h"
 #include "base/bytes.h"
+#include "base/strbuf.h"
 
 enum { KRC_PATHS_MAX = 64 /* a set of paths fits in a uint64_t */, KRC_PATH_STEPS_MAX = 100 };
 
@@ -75,6 +76,12 @@ static inline uint64_t krc_first_path(uint64_t set)
     return (uint64_t)__builtin_ctzll(set);
 }
 
+/* Returns the set of all paths, of which there is at least one. */
+static inline uint64_t krc_all_paths(const struct krc_paths *paths)
+{
+    return UINT64_MAX >> (KRC_PATHS_MAX - paths->count);
+}
+
 /* The signs that end a path in a list, and in a condition.  A name that contains one needs brackets. */
 #define KRC_SIGNS_OF_LISTS ",=!"
 #define KRC_SIGNS_OF_CONDITIONS ",=!<>~"
@@ -105,6 +112,9 @@ struct krc_bytes krc_last_name_of(const struct krc_path *path, int steps);
  * number. */
 int krc_paths_take_list(struct krc_paths *paths, const char *text, const char *flag,
                         uint8_t indexes[KRC_PATHS_MAX], krc_error *error) KRC_MUST_USE;
+
+/* Appends a member's name to the text of a path, as a user would have to type it. */
+void krc_build_path_step(struct krc_strbuf *path, struct krc_bytes name);
 
 void krc_paths_free(struct krc_paths *paths);
 

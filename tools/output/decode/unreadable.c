@@ -9,9 +9,9 @@
 
 enum { NAMED_MAX = 20 };
 
-static bool is_power_of_ten(long long number)
+bool krc_is_power_of_ten(long long number)
 {
-    while (number % 10 == 0)
+    while (number >= 10 && number % 10 == 0)
         number /= 10;
     return number == 1;
 }
@@ -26,7 +26,7 @@ void krc_unreadable_add(struct krc_unreadable *u, enum krc_record_field which,
     krc_error text;
     krc_stats_count(u->owner.config->stats, place->topic, place->partition, KRC_STAT_NULL_FIELDS,
                     1);
-    if (count > NAMED_MAX && !is_power_of_ten(count))
+    if (count > NAMED_MAX && !krc_is_power_of_ten(count))
         return;
     if (count > NAMED_MAX)
         snprintf(total, sizeof total, " (%lld so far)", count);

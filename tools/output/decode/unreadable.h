@@ -15,6 +15,9 @@ struct krc_unreadable {
     atomic_llong count;
 };
 
+/* A run that may never end reports a count whenever it is such a number. */
+bool krc_is_power_of_ten(long long number);
+
 /* Any thread may call it. */
 void krc_unreadable_add(struct krc_unreadable *u, enum krc_record_field which,
                         const struct krc_topic_partition *place, int64_t offset,

@@ -129,7 +129,7 @@ int krc_drops_new(struct krc_drops **drops, const struct krc_field_decoder_owner
         else
             KRC_TRY(list_names(d, i, error));
     if (owner->config->checks_filter_paths)
-        d->unchecked = UINT64_MAX >> (KRC_PATHS_MAX - d->paths.count);
+        d->unchecked = krc_all_paths(&d->paths);
     KRC_KEY_AND_VALUE (which)
         KRC_TRY(join_decoder(d, which, error));
     return KRC_OK;

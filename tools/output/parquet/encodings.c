@@ -9,22 +9,11 @@
 
 #include <string.h>
 
+#include "util/varint.h"
+
 bool krc_pq_are_same(const void *items, size_t count, size_t size)
 {
     return count > 0 && memcmp(items, (const uint8_t *)items + size, (count - 1) * size) == 0;
-}
-
-uint8_t *krc_pq_varint(uint8_t *out, uint64_t number)
-{
-    for (; number >= 0x80; number >>= 7)
-        *out++ = (uint8_t)(number | 0x80);
-    *out = (uint8_t)number;
-    return out + 1;
-}
-
-uint8_t *krc_pq_zigzag(uint8_t *out, int64_t number)
-{
-    return krc_pq_varint(out, (uint64_t)number << 1 ^ (number < 0 ? UINT64_MAX : 0));
 }
 
 uint8_t *krc_pq_pack(uint8_t *out, const int64_t *numbers, size_t count, int width)
@@ -87,13 +76,13 @@ static uint8_t *end_groups(struct hybrid h)
         pack_number(&h, 0);
     krc_pq_little_endian(h.packed, h.word, 4);
     size_t len = h.count / GROUP * (size_t)h.width;
-    uint8_t *groups = krc_pq_varint(h.out, h.count / GROUP << 1 | 1);
+    uint8_t *groups = krc_write_varint(h.out, h.count / GROUP << 1 | 1);
     return (uint8_t *)memmove(groups, h.out + GROUPS_HEAD_MAX, len) + len;
 }
 
 static uint8_t *put_run(uint8_t *out, uint32_t number, size_t count, int width)
 {
-    return krc_pq_little_endian(krc_pq_varint(out, (uint64_t)count << 1), number,
+    return krc_pq_little_endian(krc_write_varint(out, (uint64_t)count << 1), number,
                                 (size_t)(width + 7) / 8);
 }
 
@@ -158,7 +147,7 @@ static bool is_linear(const int64_t *numbers)
 /* All its widths are 0. */
 static uint8_t *put_linear_block(uint8_t *out, int64_t difference)
 {
-    return krc_pq_little_endian(krc_pq_zigzag(out, difference), 0, BLOCK / MINIBLOCK);
+    return krc_pq_little_endian(krc_write_zigzag(out, difference), 0, BLOCK / MINIBLOCK);
 }
 
 static int64_t difference_at(const int64_t *numbers, size_t size)
@@ -179,7 +168,7 @@ static uint8_t *put_block(uint8_t *out, const int64_t *numbers, size_t count, si
     }
     for (size_t i = count; i < BLOCK; i++)
         deltas[i] = least;
-    uint8_t *widths = krc_pq_zigzag(out, least);
+    uint8_t *widths = krc_write_zigzag(out, least);
     out = widths + BLOCK / MINIBLOCK;
     for (int64_t *part = deltas; part < deltas + BLOCK; part += MINIBLOCK, widths++) {
         uint64_t bits = 0;
@@ -195,8 +184,8 @@ static uint8_t *put_block(uint8_t *out, const int64_t *numbers, size_t count, si
 
 static uint8_t *begin_deltas(uint8_t *out, int64_t first, size_t count)
 {
-    out = krc_pq_varint(krc_pq_varint(out, BLOCK), BLOCK / MINIBLOCK);
-    return krc_pq_zigzag(krc_pq_varint(out, count), first);
+    out = krc_write_varint(krc_write_varint(out, BLOCK), BLOCK / MINIBLOCK);
+    return krc_write_zigzag(krc_write_varint(out, count), first);
 }
 
 uint8_t *krc_pq_same_deltas(uint8_t *out, int64_t number, size_t count)

@@ -31,9 +31,6 @@ static inline int krc_pq_width(uint64_t largest)
     return largest == 0 ? 0 : 64 - __builtin_clzll(largest);
 }
 
-uint8_t *krc_pq_varint(uint8_t *out, uint64_t number);
-uint8_t *krc_pq_zigzag(uint8_t *out, int64_t number);
-
 static inline uint8_t *krc_pq_little_endian(uint8_t *out, uint64_t number, size_t size)
 {
 #if __BYTE_ORDER__ == __ORDER_BIG_ENDIAN__

@@ -11,6 +11,7 @@
 
 #include "base/check.h"
 #include "output/parquet/encodings.h"
+#include "util/varint.h"
 
 int krc_thrift_check(const struct krc_thrift *t, krc_error *error)
 {
@@ -32,7 +33,7 @@ static void put_byte(struct krc_thrift *t, int byte)
 static void put_varint(struct krc_thrift *t, size_t number)
 {
     uint8_t bytes[10];
-    put(t, bytes, (size_t)(krc_pq_varint(bytes, number) - bytes));
+    put(t, bytes, (size_t)(krc_write_varint(bytes, number) - bytes));
 }
 
 static void put_field(struct krc_thrift *t, int id, int type)
@@ -49,7 +50,7 @@ static void put_integer(struct krc_thrift *t, int id, int type, int64_t number)
 {
     uint8_t bytes[10];
     put_field(t, id, type);
-    put(t, bytes, (size_t)(krc_pq_zigzag(bytes, number) - bytes));
+    put(t, bytes, (size_t)(krc_write_zigzag(bytes, number) - bytes));
 }
 
 void krc_thrift_binary(struct krc_thrift *t, int id, const void *bytes, size_t len)
