@@ -439,11 +439,11 @@ const struct cmd_flag cmd_reading_flags[] = {
     {0},
 };
 
-/* A shell variable that is not set must not let all fields through. */
+/* A shell variable that is not set must not turn an option off, which could let all fields through. */
 static int set_output_option(void *target, const struct cmd_flag *flag, const char *typed,
                              char *value)
 {
-    if ((strcmp(flag->name, "drop") == 0 || strcmp(flag->name, "columns") == 0) && *value == '\0')
+    if (value != NULL && *value == '\0')
         return cmd_usage("--%s is empty: give it %s, or leave it out", flag->name, flag->value);
     return cmd_set_property(target, flag, typed, value);
 }

@@ -32,6 +32,25 @@ static int set(krc_config *config, size_t i, const char *value, int by, krc_erro
     return KRC_OK;
 }
 
+/* Replacing the paths of record.drop would let their fields through, so further paths are added. */
+static bool is_addition(const krc_config *config, size_t i, const char *value)
+{
+    return *value != '\0' && *config->settings[i].text != '\0' &&
+           strcmp(krc_property_table[i].name, "record.drop") == 0;
+}
+
+static int add(krc_config *config, size_t i, const char *value, int by, krc_error *error)
+{
+    size_t size = strlen(config->settings[i].text) + strlen(value) + sizeof ",";
+    char *both = malloc(size);
+    if (both == NULL)
+        return krc_fail_nomem(error, size);
+    snprintf(both, size, "%s,%s", config->settings[i].text, value);
+    int rc = set(config, i, both, by, error);
+    free(both);
+    return rc;
+}
+
 /* Translates librdkafka's spelling of some values to krc's. */
 static const char *own_word(const struct krc_property_row *row, const char *value)
 {
@@ -121,7 +140,7 @@ static int set_by_name(krc_config *config, const char *name, const char *value, 
         return krc_fail(error, KRC_E_INVALID,
                         "%s and %s are the same property, but their values differ: remove one",
                         setting->alias != NULL ? setting->alias : row->name, name);
-    KRC_TRY(set(config, i, value, KRC_BY_CALL, error));
+    KRC_TRY((is_addition(config, i, value) ? add : set)(config, i, value, KRC_BY_CALL, error));
     setting->alias = alias.name;
     return KRC_OK;
 }
@@ -242,7 +261,9 @@ bool krc_config_skips_existing(const krc_config *config)
 static int merge(krc_config *config, const krc_config *other, krc_error *error)
 {
     for (size_t i = 0; i < krc_property_count; i++)
-        if (other->settings[i].by == KRC_BY_CALL && config->settings[i].by != KRC_BY_CALL)
+        if (is_addition(config, i, other->settings[i].text))
+            KRC_TRY(add(config, i, other->settings[i].text, config->settings[i].by, error));
+        else if (other->settings[i].by == KRC_BY_CALL && config->settings[i].by != KRC_BY_CALL)
             KRC_TRY(set(config, i, other->settings[i].text, KRC_BY_FILE, error));
     return KRC_OK;
 }

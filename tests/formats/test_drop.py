@@ -238,16 +238,88 @@ def test_a_renamed_field_of_protobuf_stops_an_output_until_it_is_listed(topic):
     renamed = topic.protobuf("message R { string mail = 1; string name = 2; }")
     topic.write([*values, renamed(field(1, MARKER.encode()))])
     assert b"add value.mail to --drop" in run("value.email", status=1)
-    answer = topic.registry.answer
-    topic.registry.answer = lambda path, login: (
-        (503, {"message": "down"}) if path.startswith("/subjects") else answer(path, login)
-    )
+    undo = answer_lists_with(topic, 503)
     assert b"cannot check whether" in run("value.email", status=1)
-    topic.registry.answer = answer
+    undo()
     run("value.email,value.mail")
     assert_no_marker(topic.out)
     got = (topic.out / "t-0.jsonl").read_text().splitlines()
     assert [json.loads(line)["value"] for line in got] == [{}, {"name": "Ann"}, {}]
+
+
+def test_a_renamed_field_is_noticed_in_the_values_of_a_map(topic):
+    def schema(contact):
+        return record("R", m={"type": "map", "values": contact})
+
+    old = topic.avro(schema(record("C", mail="string")))
+    new = topic.avro(schema(aliased(record("C", email="string"), email=["mail"])))
+    topic.write([old({"m": {"at home": {"mail": MARKER}}}), new({"m": {"at home": {"email": ""}}})])
+    path = 'value.m["at home"]'
+    assert f"add {path}.mail to --drop" in topic.replay("--drop", f"{path}.email", status=1)
+    topic.replay("--drop", f"{path}.email,{path}.mail")
+    assert_no_marker(topic.out)
+
+
+@pytest.mark.parametrize(
+    "fields, name",
+    [("string mail = 1; string email = 2;", "mail"), ("repeated string emails = 1;", "emails")],
+)
+def test_a_field_of_protobuf_is_known_by_its_number(topic, fields, name):
+    topic.protobuf("message R { string email = 1; }")
+    topic.write([topic.protobuf(f"message R {{ {fields} }}")(field(1, MARKER.encode()))])
+    assert f"add value.{name} to --drop" in topic.replay("--drop", "value.email", status=1)
+    topic.replay("--drop", f"value.email,value.{name}")
+    assert_no_marker(topic.out)
+
+
+def answer_lists_with(topic, status):
+    """Returns what undoes that."""
+    answer = topic.registry.answer
+    topic.registry.answer = lambda path, login: (
+        (status, {"message": "no"}) if path.startswith("/subjects") else answer(path, login)
+    )
+    return lambda: setattr(topic.registry, "answer", answer)
+
+
+def test_a_denied_list_of_versions_stops_only_at_a_schema_that_lacks_a_path(topic):
+    first = topic.protobuf("message R { string email = 1; }")
+    renamed = topic.protobuf("message R { string mail = 1; }")
+    topic.write([write(field(1, MARKER.encode())) for write in (first, renamed)])
+    answer_lists_with(topic, 403)
+    done = krc("read", "-qJd", topic.logs, *topic.decode, "--drop", "value.email", status=1)
+    assert [json.loads(line)["value"] for line in done.stdout.splitlines()] == [{}]
+    assert b"cannot check whether" in done.stderr and b"403" in done.stderr
+
+
+def test_a_follower_waits_for_the_list_of_versions(topic):
+    old = topic.avro(record("R", id="int"))
+    new = topic.avro(record("R", id="int", email="string"))
+    topic.write([old({"id": 1}), new({"id": 2, "email": MARKER})])
+    undo = answer_lists_with(topic, 503)
+    with Scripted(BUILD / "tests/backup/cluster") as brokers:
+        brokers.tell("create t 1")
+        brokers.tell("load t 0", next(topic.logs.glob("t-0/*.log")), 2)
+        words = "replay", "-b", brokers.address, "-tt", "--to", topic.out, "--follow", *topic.decode
+        words += "--drop", "value.email", "-Xcommit.max.delay.ms=10"
+        with subprocess.Popen([KRC, *words], stderr=subprocess.PIPE) as run:
+            try:
+                assert any(b"cannot check whether" in line for line in run.stderr)
+                undo()
+                wait_until("the record", lambda: run.poll() is not None or has_lines(topic.out))
+            finally:
+                run.terminate()
+    assert run.returncode == 0 and has_lines(topic.out)
+
+
+def test_the_flag_adds_to_the_paths_of_a_file(tmp_path):
+    logs = write_log(tmp_path / "logs", [Record(b'{"a":1,"b":2,"c":3}')])
+    (file := tmp_path / "properties").write_text("record.drop=value.a")
+    for flags in (["--drop", "value.b"], ["-X", "record.drop=value.b"]):
+        for words in (["-F", file, *flags], [*flags, "-F", file]):
+            assert [r["value"] for r in lines("-d", logs, *words)] == ['{"c":3}']
+    for i, more in enumerate([{"config.file": file}, {"record.drop": "value.a"}]):
+        package.replay({"log.dirs": logs} | more, "t", to=tmp_path / str(i), drop="value.b")
+        assert json.loads((tmp_path / f"{i}/t-0.jsonl").read_text())["value"] == '{"c":3}'
 
 
 def test_conditions_and_time_fields_may_use_a_dropped_field(tmp_path):

@@ -30,9 +30,12 @@ struct records_at_hand {
 
 struct path_check {
     const krc_config *config;          /* has the filter, and the types to decode */
-    const krc_replay_options *options; /* has the partitions, or else the topics */
-    const struct krc_output *out;      /* NULL: the check is for a consumer */
+    const struct krc_output *out;      /* either this, */
+    const krc *consumer;               /* or this */
     struct records_at_hand at_hand;    /* their partition may be newer than `options` */
+    const krc_replay_options *options; /* has the partitions, or else the topics */
+    krc_replay_options of_consumer;
+    struct krc_replay_partition *assigned;
     struct krc_scan scan;
     struct krc_topic_set topics;   /* of a run that lists no partitions */
     struct krc_offset_query *logs; /* the start and the end of each partition */
@@ -333,15 +336,31 @@ static int check_selection(struct path_check *c, const struct krc_field_finder *
     return rc;
 }
 
-static int open_check(struct path_check *c, const krc_config *source, krc_error *error)
+static int list_assigned(struct path_check *c, krc_error *error)
+{
+    size_t *count = &c->of_consumer.partition_count;
+    for (const struct krc_assigned_partition *a = c->consumer->assigned; a != NULL; a = a->next) {
+        KRC_TRY(KRC_GROW(c->assigned, *count, error));
+        c->assigned[(*count)++] = (struct krc_replay_partition){
+            a->place.topic, a->place.partition, .start = a->tracker.offsets.account.from};
+    }
+    c->of_consumer.partitions = c->assigned;
+    return KRC_OK;
+}
+
+static int open_check(struct path_check *c, krc_error *error)
 {
     static const struct krc_scan_ops ops = {.batch = examine_batch};
     const struct krc_field_decoder_owner owner = {
         c->config, ignore_note, .has_column_list = c->out != NULL && c->out->columns != NULL};
     c->scan = (struct krc_scan){.ops = &ops, .arg = c};
+    c->options = c->out != NULL ? &c->out->options : &c->of_consumer;
+    if (c->out == NULL)
+        KRC_TRY(list_assigned(c, error));
     KRC_TRY(krc_field_decoder_open(&c->decoder, &owner, error));
     KRC_TRY(krc_field_decoder_use_store(c->decoder, NULL, error));
-    KRC_TRY(krc_open_own_consumer(&c->scan.handle, source, error));
+    KRC_TRY(krc_open_own_consumer(&c->scan.handle, c->out != NULL ? c->config : c->consumer->config,
+                                  error));
     KRC_TRY(list_logs(c, error));
     c->has_logs = true; /* even if a pattern matches none yet */
     return krc_selection_new(&c->selection, &owner, c->decoder, error);
@@ -355,11 +374,27 @@ static void close_check(struct path_check *c)
     krc_field_decoder_close(c->decoder);
     krc_topic_set_free(&c->topics);
     free(c->logs);
+    free(c->assigned);
 }
 
 static bool is_verdict_or_fatal(const struct path_check *c, int rc)
 {
     return (rc == KRC_E_INVALID && c->has_logs) || rc == KRC_E_NOMEM || rc == KRC_E_INTERRUPTED;
+}
+
+/* The records at hand are written next, so here a check that has no verdict fails too. */
+static int check_due_drops(struct path_check *c, struct krc_drops *drops, uint64_t due,
+                           struct krc_field_decoder *decoder, krc_error *error)
+{
+    int is_proven = prove_drops(drops, due, decoder, c->at_hand, error);
+    KRC_TRY(is_proven);
+    if (!is_proven) {
+        KRC_TRY(open_check(c, error));
+        KRC_TRY(check_fields(c, (struct krc_field_check){krc_drops_paths(drops), .expected = due},
+                             error));
+    }
+    krc_drops_set_checked(drops, due);
+    return KRC_OK;
 }
 
 /* ---- Outputs --------------------------------------------------------------------------------- */
@@ -384,9 +419,9 @@ static int check_new_output(struct path_check *c, krc_error *error)
 /* A follower outlasts a registry that is down, but must not begin with paths of --drop unchecked. */
 static int check_output(const struct krc_output *out, bool is_new, uint64_t drops, krc_error *error)
 {
-    KRC_AUTO(close_check) struct path_check c = {out->config, &out->options, .out = out};
+    KRC_AUTO(close_check) struct path_check c = {out->config, .out = out};
     krc_error why;
-    int rc = open_check(&c, out->config, &why);
+    int rc = open_check(&c, &why);
     if (rc >= 0 && drops != 0)
         rc = check_fields(
             &c, (struct krc_field_check){krc_drops_paths(out->drops), .expected = drops}, &why);
@@ -416,17 +451,6 @@ int krc_output_check_drops(const struct krc_output *out, uint64_t paths, krc_err
     return paths != 0 ? check_output(out, false, paths, error) : KRC_OK;
 }
 
-/* The records are written next, so here a check that has no verdict fails too. */
-static int look_for_drops(const struct krc_output *out, uint64_t paths,
-                          struct records_at_hand records, krc_error *error)
-{
-    KRC_AUTO(close_check)
-    struct path_check c = {out->config, &out->options, .out = out, .at_hand = records};
-    KRC_TRY(open_check(&c, out->config, error));
-    return check_fields(
-        &c, (struct krc_field_check){krc_drops_paths(out->drops), .expected = paths}, error);
-}
-
 int krc_output_advise_new_target(int rc, krc_error *error)
 {
     if (rc != KRC_E_INVALID || error == NULL)
@@ -441,39 +465,16 @@ int krc_sink_check_drops(const struct krc_sink *sink, const struct krc_record *r
                          size_t count, krc_error *error)
 {
     const struct krc_output *out = sink->output;
-    const struct records_at_hand at_hand = {sink->place, records, count};
     uint64_t due = krc_drops_due_for_check(out->drops, records, count);
-    int is_proven = due == 0 ? 1 : prove_drops(out->drops, due, out->decoder, at_hand, error);
-    KRC_TRY(is_proven);
-    if (!is_proven)
-        KRC_TRY(krc_output_advise_new_target(look_for_drops(out, due, at_hand, error), error));
-    if (due != 0)
-        krc_drops_set_checked(out->drops, due);
-    return KRC_OK;
+    if (due == 0)
+        return KRC_OK;
+    KRC_AUTO(close_check)
+    struct path_check c = {out->config, .out = out, .at_hand = {sink->place, records, count}};
+    return krc_output_advise_new_target(check_due_drops(&c, out->drops, due, out->decoder, error),
+                                        error);
 }
 
 /* ---- Consumers ------------------------------------------------------------------------------- */
-
-/* Checks the texts of conditions if `doubted` is set, and otherwise the paths of `drops`. */
-static int check_consumer(const krc *consumer, const krc_config *config,
-                          const struct krc_field_finder *doubted,
-                          const struct krc_field_check *drops, krc_error *error)
-{
-    KRC_AUTO_PTR(free) struct krc_replay_partition *partitions = NULL;
-    krc_replay_options options = {0};
-    for (const struct krc_assigned_partition *a = consumer->assigned; a != NULL; a = a->next) {
-        KRC_TRY(KRC_GROW(partitions, options.partition_count, error));
-        partitions[options.partition_count++] = (struct krc_replay_partition){
-            a->place.topic, a->place.partition, .start = a->tracker.offsets.account.from};
-    }
-    options.partitions = partitions;
-    KRC_AUTO(close_check) struct path_check c = {config, .options = &options};
-    krc_error why;
-    int rc = open_check(&c, consumer->config, &why);
-    if (rc >= 0)
-        rc = doubted != NULL ? check_selection(&c, doubted, &why) : check_fields(&c, *drops, &why);
-    return is_verdict_or_fatal(&c, rc) ? krc_return(rc, &why, error) : KRC_OK;
-}
 
 int krc_check_texts_of_consumer(struct krc_selection *selection, struct krc_field_finder *finder,
                                 const krc *consumer, krc_error *error)
@@ -484,7 +485,14 @@ int krc_check_texts_of_consumer(struct krc_selection *selection, struct krc_fiel
     KRC_TRY(krc_condition_check_record(texts, finder, error));
     if (texts->doubts == 0)
         return KRC_OK;
-    KRC_TRY(check_consumer(consumer, krc_selection_config(selection), finder, NULL, error));
+    KRC_AUTO(close_check)
+    struct path_check c = {krc_selection_config(selection), .consumer = consumer};
+    krc_error why;
+    int rc = open_check(&c, &why);
+    if (rc >= 0)
+        rc = check_selection(&c, finder, &why);
+    if (is_verdict_or_fatal(&c, rc))
+        return krc_return(rc, &why, error);
     krc_condition_check_close(texts);
     return KRC_OK;
 }
@@ -497,10 +505,7 @@ int krc_check_drops_of_consumer(struct krc_drops *drops, struct krc_field_decode
     uint64_t due = krc_drops_due_for_check(drops, records, count);
     if (due == 0)
         return KRC_OK;
-    const struct krc_field_check check = {krc_drops_paths(drops), .expected = due};
-    krc_drops_set_checked(drops, due);
-    int is_proven =
-        prove_drops(drops, due, decoder, (struct records_at_hand){place, records, count}, error);
-    KRC_TRY(is_proven);
-    return is_proven ? KRC_OK : check_consumer(consumer, config, NULL, &check, error);
+    KRC_AUTO(close_check)
+    struct path_check c = {config, .consumer = consumer, .at_hand = {place, records, count}};
+    return check_due_drops(&c, drops, due, decoder, error);
 }

@@ -16,8 +16,9 @@
 int krc_check_texts_of_consumer(struct krc_selection *selection, struct krc_field_finder *finder,
                                 const krc *consumer, krc_error *error) KRC_MUST_USE;
 
-/* Takes the records of a consumer before their fields are dropped, and checks each path once.
- * KRC_E_INVALID: neither a schema nor a record in the logs has it.  `config` has the types to decode. */
+/* Takes the records of a consumer before their fields are dropped, and checks each path until it
+ * has passed.  KRC_E_INVALID: neither a schema nor a record in the logs has it.  `config` has the types to
+ * decode. */
 int krc_check_drops_of_consumer(struct krc_drops *drops, struct krc_field_decoder *decoder,
                                 const struct krc_topic_partition *place,
                                 const struct krc_record *records, size_t count, const krc *consumer,

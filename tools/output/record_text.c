@@ -235,6 +235,7 @@ int krc_text_check_drops(krc_text *text, const struct krc_batch_info *batch,
     if (rc != KRC_E_INVALID || !has_continued(text->handle))
         return rc;
     krc_note_kind(text->handle, KRC_KIND_REMARK, "", error->message);
+    krc_drops_set_checked(text->drops, krc_drops_due_for_check(text->drops, record, 1));
     return KRC_OK;
 }
 

@@ -266,7 +266,7 @@ static int plan_change(struct krc_output *out, const struct setting *now, krc_er
 }
 
 int krc_output_store_setting(const struct krc_output *out, const char *name, const char *value,
-                         krc_error *error)
+                             krc_error *error)
 {
     if (out->journals != NULL)
         return krc_journals_change_setting(out->journals, name, value, error);

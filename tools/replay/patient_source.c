@@ -61,8 +61,10 @@ static int prepare_schemas(const struct krc_partition_writer *w, const struct kr
     if (item->type != KRC_ITEM_RECORDS || !krc_field_decoder_has_schemas(w->run->decoder))
         return KRC_OK;
     for (struct krc_item rest = *item; krc_item_next_record(&rest, &record);)
-        if (selection == NULL || krc_may_be_selected(selection, &record))
+        if (selection == NULL || krc_may_be_selected(selection, &record)) {
             KRC_TRY(krc_field_decoder_prepare(w->run->decoder, w->place.topic, &record, error));
+            KRC_TRY(krc_drops_prepare(w->run->output.drops, &w->place, &record, error));
+        }
     return KRC_OK;
 }
 

@@ -76,7 +76,7 @@ int krc_each_known_schema(struct krc_field_decoder *decoder, enum krc_record_fie
     int rc = krc_field_decoder_find_versions(decoder, which, topic,
                                              usual->self != NULL ? usual : NULL, &versions, &why);
     KRC_AUTO_PTR(free) const void **list = versions.list;
-    if (rc == 0 && needs_all && (why.code == KRC_E_IO || why.code == KRC_E_TIMEOUT))
+    if (rc == 0 && needs_all && krc_is_failure_of_registry(why.code))
         rc = why.code;
     if (rc < 0)
         return krc_return(rc, &why, error);

@@ -97,7 +97,9 @@ static int join_decoder(struct krc_drops *d, enum krc_record_field which, krc_er
     if (d->within[which].all == 0 || !krc_is_searched_decoded(d->decoder, which))
         return KRC_OK;
     krc_field_decoder_report_to(d->decoder, which, &d->withheld);
+    bool is_json;
     if (d->withheld.owner.config->checks_filter_paths &&
+        krc_field_decoder_has_columns(d->decoder, which, &is_json) && !is_json &&
         krc_field_decoder_has_versions(d->decoder, which))
         d->renames[which] =
             (struct krc_renames){d->decoder, which, &d->paths, .mutex = PTHREAD_MUTEX_INITIALIZER};
@@ -350,6 +352,15 @@ int krc_drops_apply(struct krc_drops *d, const struct krc_topic_partition *place
     }
     for (auto c = changes; c < change; c++)
         *c->part = (struct krc_bytes){room->data + c->start, c->end - c->start};
+    return KRC_OK;
+}
+
+int krc_drops_prepare(struct krc_drops *d, const struct krc_topic_partition *place,
+                      const struct krc_record *record, krc_error *error)
+{
+    KRC_KEY_AND_VALUE (which)
+        if (d != NULL && d->renames[which].decoder != NULL)
+            KRC_TRY(krc_renames_prepare(&d->renames[which], place, record, error));
     return KRC_OK;
 }
 

@@ -54,6 +54,11 @@ uint64_t krc_drops_due_for_check(const struct krc_drops *drops, const struct krc
 
 /* ---- These accept NULL, which drops nothing -------------------------------------------------- */
 
+/* Asks the registry for what krc_drops_apply will need, once the record's schemas are known.  It fails
+ * only if a later call may succeed. */
+int krc_drops_prepare(struct krc_drops *drops, const struct krc_topic_partition *place,
+                      const struct krc_record *record, krc_error *error) KRC_MUST_USE;
+
 /* Reports how many keys and values were withheld. */
 void krc_drops_report(struct krc_drops *drops);
 

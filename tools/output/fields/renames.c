@@ -6,6 +6,7 @@
 #include "base/strbuf.h"
 #include "output/decode/dropping.h"
 #include "output/decode/path_types.h"
+#include "output/decode/protobuf.h"
 #include "output/schema/match.h"
 #include "util/cleanup.h"
 
@@ -51,7 +52,7 @@ static int compare_members(struct version_comparison *c, struct version_place ow
     uint64_t dropping = krc_drop_ending(other.cursor, in_other);
     int rc = 0;
     if (!own.type->is_branch) {
-        krc_build(&c->path, ".%s", own.type->name);
+        krc_build_path_step(&c->path, krc_bytes_of(own.type->name));
         own.set = in_own;
         other.set = in_other;
     }
@@ -64,33 +65,39 @@ static int compare_members(struct version_comparison *c, struct version_place ow
     return rc;
 }
 
-/* Returns 1 if it has found one.  Fields that only have new numbers are not renamed. */
-static int find_kept_field(struct version_comparison *c, struct version_place own,
+static const struct krc_type *item_of(const struct krc_type *type)
+{
+    return type->kind == KRC_TYPE_LIST ? item_of(type->first) : type;
+}
+
+/* A field of Protobuf may also have become repeated, which gives it other columns but not other data. */
+static const struct krc_type *find_by_number(const struct krc_type *record,
+                                             const struct krc_type *field)
+{
+    const struct krc_type *member;
+    KRC_EACH_TYPE (member, record)
+        if (field->number != 0 && member->number == field->number &&
+            krc_common_kind(item_of(member), item_of(field)) != KRC_TYPE_NOTHING)
+            return member;
+    return NULL;
+}
+
+/* A field that the other version has under another number is not renamed. */
+static int compare_records(struct version_comparison *c, struct version_place own,
                            struct version_place other, krc_error *error)
 {
-    const struct krc_type *record = own.type, *other_record = other.type, *field;
-    if (other.set == 0 || record->kind != other_record->kind)
-        return 0;
-    if (record->kind == KRC_TYPE_LIST) {
-        krc_build(&c->path, "[]");
-        own.type = record->first;
-        other.type = other_record->first;
-        return find_kept_field(c, own, other, error);
-    }
-    if (record->kind != KRC_TYPE_RECORD)
-        return 0;
+    const struct krc_type *record = own.type, *other_record = other.type;
     KRC_AUTO_PTR(free)
     struct krc_field_match *matches = krc_match_fields(other_record, record->first);
     const struct krc_field_match *match = matches;
     const size_t len = c->path.buffer.len;
     if (matches == NULL)
         return krc_fail_nomem(error, sizeof *matches);
-    KRC_EACH_TYPE (field, record) {
-        own.type = field;
-        if ((other.type = match++->member) == NULL ||
-            (strcmp(field->name, other.type->name) != 0 &&
-             (has_member_named(other_record, field->name) ||
-              has_member_named(record, other.type->name))))
+    KRC_EACH_TYPE (own.type, record) {
+        if ((other.type = match++->member) == NULL)
+            other.type = find_by_number(other_record, own.type);
+        if (other.type == NULL || (strcmp(own.type->name, other.type->name) != 0 &&
+                                   has_member_named(other_record, own.type->name)))
             continue;
         c->path.buffer.len = len;
         int rc = compare_members(c, own, other, error);
@@ -98,6 +105,42 @@ static int find_kept_field(struct version_comparison *c, struct version_place ow
             return rc;
     }
     return 0;
+}
+
+/* The next name of each path is a key. */
+static int compare_maps(struct version_comparison *c, struct version_place own,
+                        struct version_place other, krc_error *error)
+{
+    const size_t len = c->path.buffer.len;
+    for (uint64_t rest = other.set, with_name; rest != 0; rest &= ~with_name) {
+        const uint64_t i = krc_first_path(rest);
+        const struct krc_bytes name = c->drops->list[i].names[other.cursor->taken[i]];
+        with_name = krc_drop_enter(other.cursor, rest, name);
+        krc_drop_leave(other.cursor, with_name);
+        struct krc_type value = *own.type->first, other_value = *other.type->first;
+        value.name = other_value.name = (const char *)name.data;
+        c->path.buffer.len = len;
+        int rc =
+            compare_members(c, (struct version_place){&value, own.cursor, own.set},
+                            (struct version_place){&other_value, other.cursor, other.set}, error);
+        if (rc != 0)
+            return rc;
+    }
+    return 0;
+}
+
+/* Returns 1 if it has found one. */
+static int find_kept_field(struct version_comparison *c, struct version_place own,
+                           struct version_place other, krc_error *error)
+{
+    for (; own.type->kind == KRC_TYPE_LIST; own.type = own.type->first)
+        krc_build(&c->path, "[]");
+    other.type = item_of(other.type);
+    if (other.set == 0 || own.type->kind != other.type->kind)
+        return 0;
+    return own.type->kind == KRC_TYPE_RECORD ? compare_records(c, own, other, error)
+           : own.type->kind == KRC_TYPE_MAP  ? compare_maps(c, own, other, error)
+                                             : 0;
 }
 
 static int compare_with_version(void *arg, enum krc_record_field,
@@ -121,7 +164,6 @@ static void note_allowed(void *is_allowed, const struct krc_type *, bool)
     *(bool *)is_allowed = true;
 }
 
-/* A schema that has all the paths needs no request to the registry. */
 static bool lacks_a_path(const struct krc_renames *r, const struct krc_described *schema)
 {
     KRC_EACH_PATH (i, r->paths->of_root[r->which]) {
@@ -139,14 +181,19 @@ static int check_new_schema(const struct krc_renames *r, const struct krc_topic_
 {
     KRC_AUTO(krc_described_free) struct krc_described own = {};
     KRC_TRY(krc_describe_schema(&own, schema, error));
-    if (!lacks_a_path(r, &own))
+    /* A schema with all the paths can only be wrong if Protobuf has given a name to another number.  That
+     * is too rare to stop a run whose registry lists no versions. */
+    bool is_suspect = lacks_a_path(r, &own);
+    if (!is_suspect && schema->describe != krc_describe_protobuf)
         return KRC_OK;
     struct version_comparison c = {krc_field_decoder_drops(r->decoder, r->which), &own.root,
                                    .dropped_as = -1};
-    int rc = krc_each_known_schema(r->decoder, r->which, place->topic, schema, true,
+    int rc = krc_each_known_schema(r->decoder, r->which, place->topic, schema, is_suspect,
                                    compare_with_version, &c, error);
-    if (rc == KRC_E_IO || rc == KRC_E_TIMEOUT)
-        krc_error_in(error, "cannot check whether a field of --drop has another name in \"%s\"",
+    if (krc_is_failure_of_registry(rc))
+        krc_error_in(error,
+                     "cannot check whether a field of --drop has another name in \"%s\" (if none "
+                     "has, add -X record.filter.check.paths=false)",
                      place->topic);
     if (rc >= 0 && c.dropped_as >= 0 && (rc = krc_strbuf_check(&c.path, error)) >= 0)
         rc = krc_fail(
@@ -181,4 +228,15 @@ int krc_renames_check(struct krc_renames *r, const struct krc_topic_partition *p
     }
     atomic_store_explicit(recent, schema->self, memory_order_relaxed);
     return KRC_OK;
+}
+
+int krc_renames_prepare(struct krc_renames *r, const struct krc_topic_partition *place,
+                        const struct krc_record *record, krc_error *error)
+{
+    struct krc_writer_schema schema;
+    int rc =
+        krc_field_decoder_find_schema(r->decoder, r->which, place, record, &schema, NULL, error);
+    if (rc == 1 && schema.self != NULL)
+        rc = krc_renames_check(r, place, record, &schema, error);
+    return krc_is_failure_of_registry(rc) ? rc : KRC_OK;
 }

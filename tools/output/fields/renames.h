@@ -31,4 +31,8 @@ int krc_renames_check(struct krc_renames *renames, const struct krc_topic_partit
                       const struct krc_record *record, const struct krc_writer_schema *schema,
                       krc_error *error) KRC_MUST_USE;
 
+/* Does that check in advance.  It fails only if the registry does, so a later call may succeed. */
+int krc_renames_prepare(struct krc_renames *renames, const struct krc_topic_partition *place,
+                        const struct krc_record *record, krc_error *error) KRC_MUST_USE;
+
 #endif
