@@ -62,7 +62,8 @@ def collect(timeout: float) -> None:
     """Forgets the jobs that have ended.  A worker's exception ends the service.  A job can overtake
     one whose thread is still waking up; it then stays, so that give_up() stops at it."""
     ended = wait(jobs, timeout, FIRST_COMPLETED).done
-    for job in ended.intersection(takewhile(lambda job: job.running() or job.done(), jobs)):
+    begun = takewhile(lambda job: job.running() or job.done(), jobs)
+    for job in ended.intersection(begun):
         del jobs[job]
         if not job.cancelled():
             job.result()
