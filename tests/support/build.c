@@ -73,8 +73,9 @@ void build_compress(struct krc_buffer *out, int codec, struct krc_bytes in)
         n = gzip_to(to, room, in);
     else if (codec == KRC_SNAPPY)
         n = snappy_to(to, room, in);
-    else if (codec == KRC_LZ4)
-        n = LZ4F_compressFrame(to, room, in.data, in.len, NULL);
+    else if (codec == KRC_LZ4) /* Kafka rejects blocks that depend on each other */
+        n = LZ4F_compressFrame(to, room, in.data, in.len,
+                               &(LZ4F_preferences_t){.frameInfo.blockMode = LZ4F_blockIndependent});
     else
         n = ZSTD_compress(to, room, in.data, in.len, 3);
     must(n <= room);

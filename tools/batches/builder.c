@@ -3,6 +3,8 @@
  */
 #include "batches/builder.h"
 
+#include <lz4frame.h>
+
 #include "base/bytes.h"
 #include "base/crc.h"
 #include "util/varint.h"
@@ -110,13 +112,27 @@ void krc_batch_set_origin(uint8_t *batch, size_t size, const struct krc_batch_or
     krc_put_be32(batch + AT_CRC, krc_crc32c(0, batch + AT_ATTRIBUTES, size - AT_ATTRIBUTES));
 }
 
+/* Kafka reads only frames whose blocks are independent. */
+static int compress_lz4(struct krc_bytes records, struct krc_buffer *out, krc_error *error)
+{
+    const LZ4F_preferences_t how = {.frameInfo.blockMode = LZ4F_blockIndependent};
+    size_t room = LZ4F_compressFrameBound(records.len, &how);
+    KRC_TRY(krc_buffer_reserve(out, room, error));
+    size_t len = LZ4F_compressFrame(out->data, room, records.data, records.len, &how);
+    out->len = LZ4F_isError(len) ? 0 : len;
+    return LZ4F_isError(len) ? krc_fail(error, KRC_E_NOMEM, "cannot compress with LZ4 (%s)",
+                                        LZ4F_getErrorName(len))
+                             : KRC_OK;
+}
+
 int krc_builder_finish(struct krc_builder *b, struct krc_codecs *codecs, int codec,
                        struct krc_buffer *scratch, struct krc_bytes *batch, krc_error *error)
 {
     uint8_t *out = b->plain.data;
     struct krc_bytes records = {out + KRC_BATCH_HEADER_V2, b->plain.len - KRC_BATCH_HEADER_V2};
     if (codec != KRC_NONE)
-        KRC_TRY(krc_compress(codecs, codec, 1, records, scratch, error));
+        KRC_TRY(codec == KRC_LZ4 ? compress_lz4(records, scratch, error)
+                                 : krc_compress(codecs, codec, 1, records, scratch, error));
     bool is_compressed = codec != KRC_NONE && scratch->len < records.len;
     if (is_compressed)
         memcpy(out + KRC_BATCH_HEADER_V2, scratch->data, scratch->len);

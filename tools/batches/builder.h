@@ -23,7 +23,7 @@ bool krc_builder_fits(const struct krc_builder *builder, const struct krc_record
 int krc_builder_add(struct krc_builder *builder, const struct krc_record *record,
                     krc_error *error) KRC_MUST_USE;
 
-/* Ends the batch, which is valid until the next call.  `codec` is KRC_NONE, KRC_GZIP or KRC_ZSTD,
+/* Ends the batch, which is valid until the next call.  `codec` is any but KRC_SNAPPY,
  * and is not used unless it saves bytes. */
 int krc_builder_finish(struct krc_builder *builder, struct krc_codecs *codecs, int codec,
                        struct krc_buffer *scratch, struct krc_bytes *batch,

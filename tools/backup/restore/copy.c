@@ -40,6 +40,7 @@ struct copy {
     size_t finished,
         seen; /* partitions, from the first on: that are complete; that the round has looked at */
     struct topic_set *set;
+    bool is_nearly_full;
     bool is_fenced;  /* in this round */
     int quiet_epoch; /* a fence that gives this one has had nothing to abort; -1: not known */
     int32_t partitions[KRC_QUEUES_MAX];
@@ -91,17 +92,29 @@ static int64_t built_bytes_max(const struct copy *c)
                      c->set->trip_ms > 0 ? FAR_BUILT_BYTES_MAX : KRC_BUILT_BYTES_MAX);
 }
 
-/* A partition takes five batches for each round trip.  Joining pays if it is faster than that, which
- * it is for 16 KB a batch and millisecond.  Compressing again does not pay for a few batches. */
+/* A request has only one batch of each partition, and a broker may flush or replicate after each.  So
+ * batches are joined, as far as their codec is faster than that.  Joining can add a few percent to
+ * their size, so a topic near its retention.bytes gets only what is sure to shrink. */
+static int64_t joined_below(const struct copy *c, int codec)
+{
+    enum { PLAIN_BYTES = 8 << 10, PACKED_BYTES = 512, GZIP_BYTES = 4 << 10, FAST_BYTES = 32 << 10 };
+    if (c->is_nearly_full || codec == KRC_SNAPPY)
+        return codec == KRC_NONE ? PLAIN_BYTES : PACKED_BYTES;
+    return codec == KRC_NONE   ? KRC_BUILT_BYTES_MAX / 4
+           : codec == KRC_GZIP ? GZIP_BYTES
+                               : FAST_BYTES;
+}
+
+/* A partition takes five batches for each round trip.  Joining is faster than that for 16 KB a batch and
+ * millisecond.  Compressing again does not pay for a few batches. */
 static bool is_worth_joining(const struct copy *c, const struct krc_restore_walk *w)
 {
-    enum { PLAIN_BYTES = 8 << 10, PACKED_BYTES = 512, BYTES_PER_MS = 16 << 10, FEW_BATCHES = 10 };
+    enum { BYTES_PER_MS = 16 << 10, FEW_BATCHES = 10 };
     const struct krc_batch_header *h = &w->cursor.item.batch.header;
-    int64_t far_bytes = krc_least(c->set->trip_ms * BYTES_PER_MS, built_bytes_max(c) / 2);
-    if (h->codec == KRC_NONE)
-        return h->size < PLAIN_BYTES || h->size < far_bytes;
-    return w->partition->row.records / FEW_BATCHES > h->count &&
-           (h->size < PACKED_BYTES || h->size < krc_least(far_bytes, built_bytes_max(c) / 8));
+    int64_t far_bytes = krc_least(c->set->trip_ms * BYTES_PER_MS,
+                                  built_bytes_max(c) / (h->codec == KRC_NONE ? 2 : 8));
+    return (h->codec == KRC_NONE || w->partition->row.records / FEW_BATCHES > h->count) &&
+           h->size < krc_greatest(joined_below(c, h->codec), far_bytes);
 }
 
 /* Brokers take no batch with gaps, and would ignore an append time in its header.  One that barely
@@ -131,7 +144,7 @@ static int pass_on(struct copy *c, struct writer *w)
                              batch->header.count, c->r->error);
 }
 
-/* krc writes neither Snappy nor LZ4, and all consumers that read those also read gzip. */
+/* krc does not write Snappy, and all consumers that read it also read gzip. */
 static int rebuild(struct copy *c, struct writer *w)
 {
     int codec = w->walk.cursor.item.batch.header.codec;
@@ -142,7 +155,7 @@ static int rebuild(struct copy *c, struct writer *w)
         if (!krc_builder_fits(&w->builder, &record, limit))
             KRC_TRY(send_built(c, w));
         if (w->builder.count == 0 || codec != KRC_NONE)
-            w->codec = codec == KRC_NONE || codec == KRC_ZSTD ? codec : KRC_GZIP;
+            w->codec = codec == KRC_SNAPPY ? KRC_GZIP : codec;
         KRC_TRY(krc_restore_walk_pass(&w->walk, record.offset,
                                       w->queue->end_offset + w->builder.count, 1, c->r->error));
         KRC_TRY(krc_builder_add(&w->builder, &record, c->r->error));
@@ -520,6 +533,7 @@ static int copy_set(krc_restore *r, struct krc_restore_topic *topics, size_t cou
         copies[i].r = r;
         copies[i].t = &topics[i];
         copies[i].set = &set;
+        copies[i].is_nearly_full = krc_restore_nears_retention_bytes(&topics[i]);
         copies[i].txn =
             (struct krc_restore_txn){.client = r->client, .id = topics[i].transactional_id};
     }

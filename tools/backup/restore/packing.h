@@ -9,7 +9,7 @@
 #include "backup/restore/restore.h"
 
 /* The size limit of a batch that is built for a target cluster with low latency. */
-enum { KRC_BUILT_BYTES_MAX = 128 << 10 };
+enum { KRC_BUILT_BYTES_MAX = 512 << 10 };
 
 /* If the topic's size limit is too low for uncompressed batches of its JSON lines, reads the
  * lines again, and gives the topic's parts the batch sizes that they have with gzip. */

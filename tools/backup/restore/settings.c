@@ -74,6 +74,13 @@ bool krc_restore_exceeds_retention_bytes(const struct krc_restore_topic *t)
     return would_delete_needed(t, &t->settings, "retention.bytes");
 }
 
+bool krc_restore_nears_retention_bytes(const struct krc_restore_topic *t)
+{
+    int64_t twice = 2 * extremes_of(t).bytes;
+    return exceeds(twice, &t->settings, "retention.bytes") ||
+           exceeds(twice, &t->wanted, "retention.bytes");
+}
+
 static bool is_limited(const struct krc_topic_settings *settings, const char *name)
 {
     return exceeds(INT64_MAX - 1, settings, name);

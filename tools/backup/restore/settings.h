@@ -84,6 +84,9 @@ int krc_restore_report_differences(krc_restore *r, const struct krc_restore_topi
 /* Whether the topic's retention.bytes would delete restored records at once. */
 bool krc_restore_exceeds_retention_bytes(const struct krc_restore_topic *t);
 
+/* Whether a partition would fill over half of the retention.bytes that the topic has or will get. */
+bool krc_restore_nears_retention_bytes(const struct krc_restore_topic *t);
+
 /*
  * The first function tells whether the topic uses CreateTime.  The second tells whether it has a
  * looser retention in place of a wanted retention that would delete restored records.

@@ -554,17 +554,44 @@ START_TEST(one_plan_names_all_missing_apis)
 }
 END_TEST
 
-START_TEST(small_compressed_batches_are_joined)
+/* The topic has ten records before these batches.  Returns the header of the copy's first batch. */
+static struct krc_batch_header restore_batches(int codec, int count, int32_t records)
 {
     struct krc_batch_header first;
-    for (int i = 0; i < 60; i++)
-        put(p0, (struct build_batch){.codec = KRC_GZIP}, 1);
+    for (int i = 0; i < count; i++)
+        put(p0, (struct build_batch){.codec = codec}, records);
     commit(admin, "g,t,0,33");
     use_archive(KRC_REPLAY_SEGMENT);
     ck_assert_int_eq(restored_offset(), 33);
     check_copy(0, 0);
     ck_assert_int_eq(krc_batch_parse(target->log.data, target->log.len, &first, NULL), 1);
-    ck_assert_int_eq(first.count, 70);
+    return first;
+}
+
+START_TEST(small_compressed_batches_are_joined)
+{
+    ck_assert_int_eq(restore_batches(KRC_GZIP, 60, 1).count, 70);
+}
+END_TEST
+
+START_TEST(joined_batches_keep_lz4)
+{
+    const struct krc_batch_header first = restore_batches(KRC_LZ4, 20, 100);
+    ck_assert_int_eq(first.count, 2010);
+    ck_assert_int_eq(first.codec, KRC_LZ4);
+}
+END_TEST
+
+START_TEST(full_batches_of_a_producer_are_joined)
+{
+    ck_assert_int_eq(restore_batches(KRC_NONE, 3, 1000).count, 3010);
+}
+END_TEST
+
+START_TEST(joining_does_not_risk_the_retention_by_size)
+{
+    world_set(world.topics, "retention.bytes", "100000");
+    ck_assert_int_eq(restore_batches(KRC_NONE, 4, 1000).count, 10);
 }
 END_TEST
 
@@ -987,6 +1014,9 @@ int main(void)
                                   a_restore_follows_a_growing_archive,
                                   one_plan_names_all_missing_apis,
                                   small_compressed_batches_are_joined,
+                                  joined_batches_keep_lz4,
+                                  full_batches_of_a_producer_are_joined,
+                                  joining_does_not_risk_the_retention_by_size,
                                   saved_groups_prove_themselves,
                                   retention_needs_the_saved_policy_even_with_force,
                                   compaction_needs_the_saved_lag,
