@@ -29,6 +29,8 @@ struct krc_log_files {
                 krc_error *error);
     const char *(*path)(const struct krc_log_files *files, size_t segment);
     void (*close)(struct krc_log_files *files);
+    /* Returns the position of a batch that begins at or before the offset; -1: unknown. */
+    int64_t (*hint)(struct krc_log_files *files, size_t segment, int64_t offset);
 };
 
 struct krc_log {

@@ -71,10 +71,12 @@ static int64_t position_hint(const struct krc_log *log, size_t segment, int64_t 
 {
     if (log->format_07)
         return offset - log->segments[segment].base_offset;
+    if (log->files != NULL)
+        return log->files->hint(log->files, segment, offset);
     struct index index;
     uint8_t entry[KRC_TIMEINDEX_ENTRY];
     int64_t position = -1;
-    if (log->files != NULL || !index_open(&index, log, segment, ".index", KRC_INDEX_ENTRY))
+    if (!index_open(&index, log, segment, ".index", KRC_INDEX_ENTRY))
         return -1;
     int64_t i = index_find(&index, at_or_below_offset, offset);
     if (i >= 0 && index_read(&index, i, entry))

@@ -14,7 +14,7 @@ $(JUDGES)/installed-s3: tests/s3/requirements.txt $(JUDGES)/installed
 	@$(@D)/bin/$(PIP_INSTALL) --only-binary :all: -r $<
 	@touch $@
 
-S3_NEEDS := $(BUILD)/krc $(BUILD)/tests/unit/archive/test_storage $(MINIO) $(WEED) $(JUDGES)/installed-s3
+S3_NEEDS := $(BUILD)/krc $(BUILD)/tests/backup/cluster $(BUILD)/tests/unit/archive/test_storage $(MINIO) $(WEED) $(JUDGES)/installed-s3
 S3_SERVERS := $(MINIO) $(WEED) $(JUDGES)/installed-s3 $(BROKERS)/$(NEWEST)/classes $(BROKERS)/apicurio/runner.jar
 S3_TESTS = work=$$($(IN_MEMORY) mktemp -d) && trap 'rm -rf "$$work"' EXIT && \
            $(S3_PYTHON) -m pytest --basetemp "$$work"

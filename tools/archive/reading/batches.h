@@ -20,6 +20,9 @@ struct krc_batches_plan {
     struct krc_codecs *codecs;
     /* The compression codec for large batches that are built from JSON lines. */
     int codec;
+    /* The reader may leave out the first records, as far as they are earlier than this.  It then leaves
+     * waypoints among them.  Only a plan with a single file may set it. */
+    int64_t earliest_ms;
 };
 
 struct krc_batches {

@@ -22,7 +22,7 @@ int krc_checked_open(struct krc_checked_reader *p, struct krc_prefetch *shared,
     /* a reader that seeks need not check a local file again, but each download is checked */
     for (size_t i = 0; i < extents.count; i++)
         if (!krc_storage_has(extents.list[i].file->storage, KRC_HAS_SERVER))
-            p->checked[i] = extents.list[i].file->proven_stretches;
+            p->checked[i].end = extents.list[i].file->proven_stretches;
     return krc_fetcher_open(&p->fetcher, shared, extents, error);
 }
 
@@ -92,12 +92,15 @@ static int check_up_to(struct krc_checked_reader *p, size_t index, int64_t wante
 {
     struct krc_manifest_file *file = p->fetcher.extents.list[index].file;
     struct stretch s;
-    while (find_stretch(&file->row, p->checked[index], &s) && s.from < end && s.to <= file->size) {
+    struct krc_checked_stretches *checked = &p->checked[index];
+    if (checked->first > 0 && wanted < checked->first * krc_stretch_of(file->row.bytes))
+        *checked = (struct krc_checked_stretches){};
+    while (find_stretch(&file->row, checked->end, &s) && s.from < end && s.to <= file->size) {
         uint64_t sum = checksum_at(&file->row, s.from), stored = checksum_at(&file->row, s.to);
         KRC_TRY(sum_stretch(p, index, &s, wanted, &sum, error));
         if (sum != stored && !p->tolerates_damage)
             return fail_checksum(file, &s, error);
-        int before = p->checked[index]++;
+        int before = checked->end++;
         if (sum == stored)
             atomic_compare_exchange_strong(&file->proven_stretches, &before, before + 1);
         else
@@ -118,6 +121,14 @@ int krc_checked_read(struct krc_checked_reader *p, size_t index, int64_t at, voi
         memcpy((uint8_t *)to + done, bytes.data, bytes.len);
     }
     return KRC_OK;
+}
+
+void krc_checked_skip_to(struct krc_checked_reader *p, size_t index, int64_t at)
+{
+    const struct krc_stored_file *row = &p->fetcher.extents.list[index].file->row;
+    int number = row->marks != NULL ? (int)(at / krc_stretch_of(row->bytes)) : 0;
+    if (number > p->checked[index].end)
+        p->checked[index] = (struct krc_checked_stretches){number, number};
 }
 
 int krc_checked_finish(struct krc_checked_reader *p, size_t index, krc_error *error)

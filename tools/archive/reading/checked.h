@@ -13,8 +13,10 @@
 struct krc_checked_reader {
     struct krc_fetcher fetcher;
     const struct krc_interrupt *interrupt;
-    /* For each file, how many checksummed sections from its start have been verified. */
-    int *checked;
+    /* For each file, the numbers [first, end) of the stretches that have been verified. */
+    struct krc_checked_stretches {
+        int first, end;
+    } *checked;
 
     /* If this is set, a checksum mismatch is recorded in `damage` and reading continues, so that
      * batches can be salvaged by their own CRCs. */
@@ -33,6 +35,9 @@ void krc_checked_close(struct krc_checked_reader *reader);
  * mismatch is KRC_E_CORRUPT, with the file's name in the message. */
 int krc_checked_read(struct krc_checked_reader *reader, size_t file, int64_t at, void *to,
                      size_t len, krc_error *error) KRC_MUST_USE;
+
+/* Says that the bytes before `at` are probably not needed, so they are neither fetched nor checked. */
+void krc_checked_skip_to(struct krc_checked_reader *reader, size_t file, int64_t at);
 
 /* Checks what is left of a file, without handing it out. */
 int krc_checked_finish(struct krc_checked_reader *reader, size_t file,

@@ -1,6 +1,6 @@
 /*
- * Reads the decompressed bytes of compressed segments.  Each file is decompressed from its start,
- * just as an uncompressed file is read from its start.
+ * Reads the decompressed bytes of compressed segments.  A file is decompressed from the last
+ * known frame before the wanted byte.
  */
 #include "archive/reading/frame_reader.h"
 
@@ -86,14 +86,25 @@ static int pass_damaged_frame(struct krc_frame_reader *r, struct krc_frame_place
     return KRC_E_CORRUPT;
 }
 
+static size_t last_place_before(const struct krc_frame_reader *r, int64_t at)
+{
+    size_t index = r->count - 1;
+    while (r->places[index].plain_at > at)
+        index--;
+    return index;
+}
+
+struct krc_frame_place krc_frame_reader_place_of(const struct krc_frame_reader *r, int64_t at)
+{
+    return r->places[last_place_before(r, at)];
+}
+
 /* Loads the frame that has this byte, or else the next one on the way to it. */
 static int load_frame_toward(struct krc_frame_reader *r, int64_t at, krc_error *error)
 {
     struct krc_plain_frame *frame = &r->frames[0];
     const struct krc_plain_frame older = r->frames[1];
-    size_t index = r->count - 1;
-    while (r->places[index].plain_at > at)
-        index--;
+    size_t index = last_place_before(r, at);
     struct krc_frame_place next = r->places[index];
     r->frames[1] = *frame;
     *frame = (struct krc_plain_frame){.bytes = older.bytes};
@@ -111,8 +122,10 @@ static int load_frame_toward(struct krc_frame_reader *r, int64_t at, krc_error *
     return KRC_OK;
 }
 
-static int begin_framed_file(struct krc_frame_reader *r, size_t file, krc_error *error)
+static int enter_framed_file(struct krc_frame_reader *r, size_t file, krc_error *error)
 {
+    if (r->count > 0 && r->file == file)
+        return KRC_OK;
     if (r->codecs == NULL && (r->codecs = krc_codecs_new()) == NULL)
         return krc_fail(error, KRC_E_NOMEM, "out of memory for decompression");
     r->file = file;
@@ -120,6 +133,17 @@ static int begin_framed_file(struct krc_frame_reader *r, size_t file, krc_error 
     r->frames[0].to = r->frames[1].to = 0;
     KRC_TRY(KRC_GROW(r->places, r->count, error));
     r->places[r->count++] = (struct krc_frame_place){0, 0};
+    return KRC_OK;
+}
+
+int krc_frame_reader_learn(struct krc_frame_reader *r, size_t file, struct krc_frame_place place,
+                           krc_error *error)
+{
+    KRC_TRY(enter_framed_file(r, file, error));
+    if (place.at <= r->places[r->count - 1].at)
+        return KRC_OK;
+    KRC_TRY(KRC_GROW(r->places, r->count, error));
+    r->places[r->count++] = place;
     return KRC_OK;
 }
 
@@ -135,8 +159,7 @@ static const struct krc_plain_frame *loaded_frame(const struct krc_frame_reader 
 int krc_frame_reader_read(struct krc_frame_reader *r, size_t file, int64_t at, void *to, size_t len,
                           krc_error *error)
 {
-    if (r->count == 0 || r->file != file)
-        KRC_TRY(begin_framed_file(r, file, error));
+    KRC_TRY(enter_framed_file(r, file, error));
     for (uint8_t *out = to, *end = out + len; out < end;) {
         const struct krc_plain_frame *f;
         while ((f = loaded_frame(r, at)) == NULL)

@@ -23,7 +23,7 @@ struct krc_frame_reader {
     struct krc_codecs *codecs;
     struct krc_buffer packed;
     size_t file; /* the file that the fields below describe */
-    /* The positions of the frame headers that were read so far, and of the next frame header. */
+    /* The positions of the labels that are known, in ascending order. */
     struct krc_frame_place {
         int64_t at, plain_at;
     } *places;
@@ -36,6 +36,14 @@ struct krc_frame_reader {
 /* Copies decompressed bytes of a file.  The range must end within the file's `plain_bytes`. */
 int krc_frame_reader_read(struct krc_frame_reader *reader, size_t file, int64_t at, void *to,
                           size_t len, krc_error *error) KRC_MUST_USE;
+
+/* Returns a frame of the present file from which this decompressed byte is soon reached. */
+struct krc_frame_place krc_frame_reader_place_of(const struct krc_frame_reader *reader, int64_t at);
+
+/* Tells the reader where a frame is, so that it need not decompress those before it. */
+int krc_frame_reader_learn(struct krc_frame_reader *reader, size_t file,
+                           struct krc_frame_place place, krc_error *error) KRC_MUST_USE;
+
 void krc_frame_reader_close(struct krc_frame_reader *reader);
 
 #endif

@@ -284,6 +284,15 @@ static int add_text(struct krc_line_reader *r, krc_error *error)
                              : load_more(&r->parked, &r->text, error);
 }
 
+int64_t krc_line_reader_unused(const struct krc_line_reader *r)
+{
+    const struct line_source *s = r->source;
+    size_t text = r->text.len - r->text_at;
+    if (s == NULL || (s->decode != decode_plain && (s->is_in_frame || text > 0)))
+        return -1;
+    return (int64_t)(text + s->in_len - s->in_at);
+}
+
 int krc_line_reader_next(struct krc_line_reader *r, struct krc_bytes *line, krc_error *error)
 {
     size_t searched = 0;

@@ -23,6 +23,10 @@ void krc_line_reader_close(struct krc_line_reader *reader);
 int krc_line_reader_next(struct krc_line_reader *reader, struct krc_bytes *line,
                          krc_error *error) KRC_MUST_USE;
 
+/* Returns how many of the last bytes of its input a new reader would need to return the same next lines, or
+ * -1 if it could not, because they are in the middle of a compressed frame. */
+int64_t krc_line_reader_unused(const struct krc_line_reader *reader);
+
 /* A merge parks readers while it has more than this many others. */
 enum { KRC_UNPARKED_READERS_MAX = 64 };
 

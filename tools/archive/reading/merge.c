@@ -6,6 +6,7 @@
  */
 #include "archive/reading/merge.h"
 
+#include "archive/reading/own_line.h"
 #include "base/bytes.h"
 
 struct krc_merged_file {
@@ -121,16 +122,52 @@ static int jump_to_last_lines(struct krc_merged_file *f, krc_error *error)
     return krc_line_reader_open(&f->reader, read_proven, f, error);
 }
 
+/* Reads the first line that may be late enough.  The checksum has shown that krc wrote those before it. */
+static int pass_early_lines(struct krc_merged_file *f, struct krc_waypoint w,
+                            struct krc_bytes *line, krc_error *error)
+{
+    for (int64_t ms;; f->taken++) {
+        int64_t unused = krc_line_reader_unused(f->reader), at = f->at - unused;
+        int rc = krc_line_reader_next(f->reader, line, error);
+        if (rc != 1 || !krc_peek_at_own_line(*line, &w.offset, &ms))
+            return rc;
+        if (unused >= 0 && at >= w.at + KRC_WAYPOINT_BYTES) {
+            w.at = at;
+            w.passed = f->taken;
+            krc_waypoints_add(&f->merge->bytes.fetcher.shared->waypoints, f->extent->file, w);
+        }
+        if (ms >= f->merge->earliest_ms)
+            return 1;
+        w.newest_ms = krc_greatest(w.newest_ms, ms);
+    }
+}
+
+static int read_first_line(struct krc_merged_file *f, struct krc_bytes *line, krc_error *error)
+{
+    struct krc_merge *m = f->merge;
+    const struct krc_manifest_file *file = f->extent->file;
+    const struct krc_waypoint w = krc_waypoint_before(&m->bytes.fetcher.shared->waypoints, file,
+                                                      f->extent->from, m->earliest_ms);
+    m->unparked[m->unparked_count++] = f;
+    f->at = w.at;
+    f->taken = w.passed;
+    krc_checked_skip_to(&m->bytes, index_of_file(f), w.at);
+    KRC_TRY(krc_line_reader_open(&f->reader, read_proven, f, error));
+    return m->earliest_ms > 0 && file->row.checksum.is_known && file->size >= file->row.bytes
+               ? pass_early_lines(f, w, line, error)
+               : krc_line_reader_next(f->reader, line, error);
+}
+
+static int read_next_line(struct krc_merged_file *f, struct krc_bytes *line, krc_error *error)
+{
+    if (f->taken == 1 && is_surely_before_extent(f))
+        KRC_TRY(jump_to_last_lines(f, error));
+    return krc_line_reader_next(f->reader, line, error);
+}
+
 static int read_line(struct krc_merged_file *f, struct krc_bytes *line, krc_error *error)
 {
-    int rc = KRC_OK;
-    if (f->reader == NULL) {
-        f->merge->unparked[f->merge->unparked_count++] = f;
-        rc = krc_line_reader_open(&f->reader, read_proven, f, error);
-    } else if (f->taken == 1 && is_surely_before_extent(f)) {
-        rc = jump_to_last_lines(f, error);
-    }
-    rc = rc < 0 ? rc : krc_line_reader_next(f->reader, line, error);
+    int rc = f->reader == NULL ? read_first_line(f, line, error) : read_next_line(f, line, error);
     f->is_unreadable = rc < 0 && f->has_failed_input;
     return rc;
 }
@@ -247,7 +284,8 @@ bool krc_merge_is_between_files(const struct krc_merge *m)
 
 int krc_merge_open(struct krc_merge *m, const struct krc_batches_plan *plan, krc_error *error)
 {
-    *m = (struct krc_merge){plan->extents, .files.order = by_next_offset, .last_offset = -1};
+    *m = (struct krc_merge){plan->extents, .files.order = by_next_offset, .last_offset = -1,
+                            .earliest_ms = plan->earliest_ms};
     return krc_checked_open(&m->bytes, plan->prefetch, m->extents, &plan->config->interrupt, error);
 }
 

@@ -22,6 +22,7 @@ struct krc_merge {
     size_t unparked_count;
     struct krc_scratch *scratch;
     int64_t last_offset;
+    int64_t earliest_ms; /* of the plan */
 };
 
 /* Opens a merge, and takes ownership of the list of extents.  Close it after an error, too. */

@@ -215,6 +215,18 @@ static bool scan_origin(struct line_scan *s, struct krc_line_fields *f)
     return true;
 }
 
+bool krc_peek_at_own_line(struct krc_bytes line, int64_t *offset, int64_t *timestamp_ms)
+{
+    struct line_scan s = {line.data, .end = line.data + line.len};
+    int64_t partition;
+    return scan_word(&s, "{\"topic\":\"") &&
+           (s.at = memchr(s.at, '"', (size_t)(s.end - s.at))) != NULL &&
+           scan_word(&s, "\",\"partition\":") && scan_natural(&s, INT32_MAX, &partition) &&
+           scan_word(&s, ",\"offset\":") && scan_natural(&s, INT64_MAX, offset) &&
+           scan_word(&s, ",\"timestamp\":") && scan_natural(&s, INT64_MAX, timestamp_ms) &&
+           scan_word(&s, ",");
+}
+
 int krc_parse_own_line(struct krc_line_fields *f, struct krc_bytes line, bool is_base64,
                        uint8_t *texts, struct krc_buffer *headers, krc_error *error)
 {

@@ -22,4 +22,8 @@ struct krc_line_fields {
 int krc_parse_own_line(struct krc_line_fields *fields, struct krc_bytes line, bool is_base64,
                        uint8_t *texts, struct krc_buffer *headers, krc_error *error) KRC_MUST_USE;
 
+/* Reads only the offset and the timestamp of such a line, and does not check the rest.  Returns false if
+ * the line is not in krc's own layout. */
+bool krc_peek_at_own_line(struct krc_bytes line, int64_t *offset, int64_t *timestamp_ms);
+
 #endif

@@ -213,6 +213,7 @@ void krc_prefetch_free(struct krc_prefetch *shared)
     while (shared->spare != NULL)
         drop_piece(&shared->spare);
     free(shared->expected);
+    krc_waypoints_free(&shared->waypoints);
     pthread_mutex_destroy(&shared->mutex);
 }
 

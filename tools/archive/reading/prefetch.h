@@ -9,7 +9,7 @@
 
 #include <pthread.h>
 
-#include "archive/manifest.h"
+#include "archive/reading/waypoints.h"
 
 /* A file, and the offsets [from, to) that are taken from it. */
 struct krc_extent {
@@ -33,15 +33,17 @@ struct krc_extents {
  * one piece of a file. */
 enum { KRC_PREFETCH_BYTES = 24 << 20 };
 
-/* The prefetch state that the readers of all threads share.  Initialise the mutex, and zero the
- * other fields. */
+/* What the readers of all threads share.  It starts as KRC_NEW_PREFETCH. */
 struct krc_prefetch {
     pthread_mutex_t mutex;
     size_t readers, depth; /* the number of readers, and how many pieces each may prefetch */
     const struct krc_manifest_file **expected;
     size_t expected_count, next_expected;
     struct krc_fetched_piece *spare; /* the first pieces of expected files */
+    struct krc_waypoints waypoints;
 };
+#define KRC_NEW_PREFETCH \
+    ((struct krc_prefetch){PTHREAD_MUTEX_INITIALIZER, .waypoints.mutex = PTHREAD_MUTEX_INITIALIZER})
 
 /* Announces that a reader will need this file after those already announced.  Makes no request. */
 int krc_prefetch_expect(struct krc_prefetch *prefetch, const struct krc_manifest_file *file,

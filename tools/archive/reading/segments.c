@@ -40,6 +40,24 @@ static int read_segment(struct krc_log_files *files, size_t segment, int64_t at,
                : krc_checked_read(&s->bytes, segment, at, to, first, error);
 }
 
+static struct krc_waypoints *waypoints_of(const struct segment_files *s)
+{
+    return &s->bytes.fetcher.shared->waypoints;
+}
+
+static int64_t hint_by_waypoint(struct krc_log_files *files, size_t segment, int64_t offset)
+{
+    struct segment_files *s = (struct segment_files *)files;
+    const struct krc_manifest_file *file = s->extents.list[segment].file;
+    const struct krc_waypoint w = krc_waypoint_before(waypoints_of(s), file, offset, 0);
+    const struct krc_frame_place frame = {w.at, w.plain_at};
+    if (w.at == 0 ||
+        (file->row.plain_bytes > 0 && krc_frame_reader_learn(&s->frames, segment, frame, NULL) < 0))
+        return -1;
+    krc_checked_skip_to(&s->bytes, segment, w.at);
+    return w.passed;
+}
+
 static const char *path_of_segment(const struct krc_log_files *files, size_t segment)
 {
     return ((const struct segment_files *)files)->extents.list[segment].file->path;
@@ -84,7 +102,8 @@ int krc_segment_log_open(struct krc_log **out, const struct krc_batches_plan *pl
         free(plan->extents.list);
         return krc_fail_nomem(error, sizeof *s);
     }
-    s->base = (struct krc_log_files){read_segment, path_of_segment, close_segment_files};
+    s->base = (struct krc_log_files){read_segment, path_of_segment, close_segment_files,
+                                     hint_by_waypoint};
     s->extents = plan->extents;
     *log = (struct krc_log){plan->place, .files = &s->base,
                             .log_start_offset = plan->place->log_start_offset};
@@ -136,7 +155,32 @@ struct segment_batches {
     struct krc_reader *reader;
     struct krc_log_batch last;
     int held; /* what the reader has returned, while a wrong checksum is reported first; else -1 */
+    int64_t earliest_ms;      /* of the plan; 0 once a batch has reached it */
+    struct krc_waypoint next; /* has the `passed` and the `newest_ms` of the next batch */
+    int64_t waypoint_at;      /* of the last waypoint */
 };
+
+static void pass_early_batch(struct segment_batches *b)
+{
+    const struct segment_files *s = (const struct segment_files *)b->log->files;
+    const struct krc_manifest_file *file = s->extents.list->file;
+    const struct krc_batch_header *h = &b->last.header;
+    struct krc_waypoint *w = &b->next;
+    if (b->last.file_position != w->passed || (!h->control && h->max_timestamp >= b->earliest_ms)) {
+        b->earliest_ms = 0;
+        return;
+    }
+    struct krc_frame_place frame = {.at = w->passed};
+    if (file->row.plain_bytes > 0)
+        frame = krc_frame_reader_place_of(&s->frames, w->passed);
+    if (h->magic == 2 && frame.at >= b->waypoint_at + KRC_WAYPOINT_BYTES)
+        krc_waypoints_add(waypoints_of(s), file,
+                          (struct krc_waypoint){h->base_offset, w->newest_ms,
+                                                b->waypoint_at = frame.at, frame.plain_at,
+                                                w->passed});
+    w->newest_ms = h->control ? w->newest_ms : krc_greatest(w->newest_ms, h->max_timestamp);
+    w->passed += h->size;
+}
 
 /* A file that is too short ends inside a batch.  That is no corruption: the gap will show the loss. */
 static int read_past_torn_ends(struct segment_batches *b, krc_error *error)
@@ -164,6 +208,8 @@ static int next_of_segments(struct krc_batches *batches, struct krc_batch_view *
         damage->code = KRC_OK;
         return KRC_E_CORRUPT;
     }
+    if (rc == 1 && b->earliest_ms > 0)
+        pass_early_batch(b);
     if (rc == 1)
         *batch = (struct krc_batch_view){b->last.header, b->last.bytes,
                                          b->last.chunk->data + b->last.chunk->len, b->last.chunk};
@@ -205,9 +251,15 @@ int krc_segment_batches_open(struct krc_batches **batches, const struct krc_batc
         free(plan->extents.list);
         return krc_fail_nomem(error, sizeof *b);
     }
-    *b = (struct segment_batches){.base.ops = &ops, .held = -1};
+    const struct krc_waypoint w =
+        krc_waypoint_before(&plan->prefetch->waypoints, first.file, first.from, plan->earliest_ms);
+    int64_t from = krc_greatest(first.from, w.offset);
+    *b = (struct segment_batches){.base.ops = &ops,
+                                  .held = -1,
+                                  .earliest_ms = plan->earliest_ms,
+                                  .next = w,
+                                  .waypoint_at = w.at};
     KRC_TRY(krc_segment_log_open(&b->log, plan, error));
     KRC_TRY(krc_reader_open(&b->reader, b->log, plan->config->max_message_bytes, error));
-    return first.from > first.file->row.first_offset ? krc_reader_seek(b->reader, first.from, error)
-                                                     : KRC_OK;
+    return from > first.file->row.first_offset ? krc_reader_seek(b->reader, from, error) : KRC_OK;
 }

@@ -64,8 +64,12 @@ static int scan_extent(struct time_scan *s, const struct krc_extent *e, krc_erro
     if (only == NULL)
         return krc_fail_nomem(error, sizeof *only);
     *only = *e;
-    const struct krc_batches_plan plan = {
-        &p->place, s->search->config, p->prefetch, {only, 1}, .codecs = s->search->codecs};
+    const struct krc_batches_plan plan = {&p->place,
+                                          s->search->config,
+                                          p->prefetch,
+                                          {only, 1},
+                                          .codecs = s->search->codecs,
+                                          .earliest_ms = s->after_ms + (s->after_ms < INT64_MAX)};
     int rc = krc_batches_open(&batches, &plan, error);
     if (rc >= 0)
         rc = scan_batches(s, e, batches, error);

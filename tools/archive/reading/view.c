@@ -170,7 +170,7 @@ int krc_archive_view_open(struct krc_archive_view **view, struct krc_archives *a
     if (c.view == NULL)
         return krc_fail_nomem(error, sizeof **view);
     c.view->archives = archives;
-    pthread_mutex_init(&c.view->prefetch.mutex, NULL);
+    c.view->prefetch = KRC_NEW_PREFETCH;
     for (size_t i = 0; rc >= 0 && i < archives->count; i++)
         rc = choose_in_manifest(&c, archives->manifests[i], error);
     for (size_t i = 0; rc >= 0 && i < c.view->count; i++)

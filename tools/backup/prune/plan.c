@@ -46,7 +46,7 @@ static int read_age(const struct prune_planner *p, const struct krc_manifest_his
                     struct krc_manifest_file *file)
 {
     const krc_config *config = p->request->config;
-    struct krc_prefetch prefetch = {.mutex = PTHREAD_MUTEX_INITIALIZER};
+    struct krc_prefetch prefetch = KRC_NEW_PREFETCH;
     struct krc_archived_partition log = {.config = config, .prefetch = &prefetch, .history = h};
     const struct krc_archive_search search = {&log, config, krc_codecs_new()};
     int64_t ms = -1;

@@ -97,7 +97,7 @@ static int salvage_file(struct salvaging *s, struct krc_manifest_file *file, krc
                         krc_error *error)
 {
     char topic[KRC_TOPIC_NAME_MAX + 1];
-    struct krc_prefetch prefetch = {.mutex = PTHREAD_MUTEX_INITIALIZER};
+    struct krc_prefetch prefetch = KRC_NEW_PREFETCH;
     struct krc_batches *batches = NULL;
     const struct krc_log_place place = {.interrupt = &config->interrupt,
                                         .topic = topic,
