@@ -2,7 +2,8 @@
  * Publishes staged files in a local directory, by giving them their final names.
  *
  * Each step is done for all files before the next one, so that they share the work of the file
- * system's journal.  A directory is flushed even if it existed: a run that crashed may have made it.
+ * system's journal.  A directory is flushed even if it existed, unless it is known to be on disk: a run that
+ * crashed may have made it.
  */
 #include "archive/local/directory.h"
 
@@ -36,6 +37,7 @@ struct publishing {
     int root;
     const char *name, *previous; /* the file before it in the list; "": none */
     const char *upload;
+    bool is_durable; /* the file's directory was on disk */
 };
 
 /* These return 0, or -1 and errno. */
@@ -67,7 +69,8 @@ static int descend(const struct publishing *p, int directory, const char *rest)
     bool is_new = p->step != FLUSH && mkdirat(directory, part, 0755) == 0;
     if (p->step != FLUSH && !is_new && errno != EEXIST)
         return -1;
-    if (p->step == RENAME && (is_new || strncmp(p->name, p->previous, above + len + 1) != 0) &&
+    if (p->step == RENAME &&
+        (is_new || (!p->is_durable && strncmp(p->name, p->previous, above + len + 1) != 0)) &&
         krc_sync_folder(directory) != 0)
         return -1;
     int below = openat(directory, part, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
@@ -89,6 +92,13 @@ static int take_step(const struct publishing *p)
     return rc;
 }
 
+static bool enters_durable_directory(const struct krc_file *file, const char *previous)
+{
+    size_t len = (size_t)(krc_last_part(file->name) - file->name);
+    return strncmp(file->name, previous, len) != 0 &&
+           krc_is_directory_durable(file->storage, file->name);
+}
+
 static int explain_failure(const struct krc_file *file, krc_error *error)
 {
     if (errno == EEXIST && file->mode == KRC_FILE_SHARED)
@@ -101,16 +111,19 @@ int krc_local_publish(struct krc_file *files, krc_error *error)
 {
     if (files == NULL)
         return KRC_PUBLISHED;
-    const char *path = files->storage->location;
     int root = krc_root_of(files->storage);
+    long long renamed = 0;
     for (enum step step = MAKE_DIRECTORIES; step < STEPS; step++) {
         const char *previous = "";
         for (const struct krc_file *file = files; file != NULL; file = file->next) {
+            bool is_durable = step == RENAME && enters_durable_directory(file, previous);
             if (take_step(&(struct publishing){step, root, file->name, previous,
-                                               krc_upload_of(file)}) != 0)
+                                               krc_upload_of(file), is_durable}) != 0)
                 return explain_failure(file, error);
             previous = file->name;
         }
+        if (step == RENAME)
+            renamed = krc_root_changed(files->storage);
     }
-    return krc_flush_directory(root, path, error);
+    return krc_flush_root(files->storage, renamed, error);
 }

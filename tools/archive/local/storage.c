@@ -295,6 +295,7 @@ static void close_local(struct krc_storage *s)
     if (krc_root_of(s) >= 0)
         close(krc_root_of(s));
     krc_fd_pool_free(&((struct krc_directory *)s)->pool);
+    pthread_mutex_destroy(&((struct krc_directory *)s)->flush_mutex);
 }
 
 int krc_storage_open_directory(struct krc_storage **storage, const char *path, krc_error *error)
@@ -319,6 +320,7 @@ int krc_storage_open_directory(struct krc_storage **storage, const char *path, k
     KRC_TRY(krc_storage_new(storage, sizeof(struct krc_directory), &ops, path, error));
     struct krc_directory *d = (struct krc_directory *)*storage;
     krc_fd_pool_init(&d->pool);
+    pthread_mutex_init(&d->flush_mutex, NULL);
     d->root = open(path, KRC_AS_DIRECTORY);
     return d->root >= 0 ? KRC_OK : krc_fail_errno(error, "cannot open the directory %s", path);
 }

@@ -1,14 +1,17 @@
 /*
- * Opens and removes the directories below the root without following a symbolic link.
+ * Opens, flushes and removes the directories below the root without following a symbolic link.
  */
 #include "archive/local/directory.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "archive/file_names.h"
+#include "base/files.h"
 #include "base/system.h"
 
 int krc_close_after(int fd, int result)
@@ -20,7 +23,7 @@ int krc_close_after(int fd, int result)
 }
 
 /* A directory is flushed even if it existed: a run that crashed may have made it. */
-int krc_open_directory_of(const struct krc_storage *s, const char *name, bool makes)
+static int open_levels(const struct krc_storage *s, const char *name, bool makes)
 {
     char part[KRC_FILE_NAME_MAX];
     int fd = openat(krc_root_of(s), ".", KRC_AS_DIRECTORY);
@@ -32,6 +35,53 @@ int krc_open_directory_of(const struct krc_storage *s, const char *name, bool ma
         fd = krc_close_after(fd, openat(fd, part, KRC_AS_DIRECTORY | O_NOFOLLOW));
     }
     return fd;
+}
+
+/* A file gets its final name only once the directories above it are flushed.  So any such file proves it. */
+static bool has_finished_file(int directory)
+{
+    enum { ENTRIES_MAX = 64 };
+    int fd = openat(directory, ".", KRC_AS_DIRECTORY);
+    DIR *entries = fd >= 0 ? fdopendir(fd) : NULL;
+    if (entries == NULL)
+        return fd >= 0 && krc_close_after(fd, false);
+    const struct dirent *e;
+    bool is_found = false;
+    for (int i = 0; i < ENTRIES_MAX && !is_found && (e = readdir(entries)) != NULL; i++)
+        is_found =
+            e->d_type == DT_REG && !krc_is_staged_name(e->d_name) && !krc_is_system_name(e->d_name);
+    closedir(entries);
+    return is_found;
+}
+
+bool krc_is_directory_durable(const struct krc_storage *s, const char *name)
+{
+    int fd = open_levels(s, name, false);
+    return fd >= 0 && krc_close_after(fd, has_finished_file(fd));
+}
+
+int krc_open_directory_of(const struct krc_storage *s, const char *name, bool makes)
+{
+    int fd = open_levels(s, name, false);
+    if (!makes || (fd >= 0 && has_finished_file(fd)))
+        return fd;
+    if (fd >= 0)
+        close(fd);
+    return open_levels(s, name, true);
+}
+
+int krc_flush_root(struct krc_storage *s, long long change, krc_error *error)
+{
+    struct krc_directory *d = (struct krc_directory *)s;
+    int rc = KRC_OK;
+    pthread_mutex_lock(&d->flush_mutex);
+    if (d->last_flushed <= change) {
+        long long number = ++d->flushes_begun;
+        if ((rc = krc_flush_directory(d->root, s->location, error)) >= 0)
+            d->last_flushed = number;
+    }
+    pthread_mutex_unlock(&d->flush_mutex);
+    return rc;
 }
 
 /* A run that was killed may have removed some of them, without a flush.  A directory that krc may not

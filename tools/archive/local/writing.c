@@ -21,6 +21,7 @@ static struct krc_fd_pool *pool_of(struct krc_storage *s)
 struct open_file {
     struct krc_pooled_fd pooled;
     bool is_new_in_root, is_new_below; /* these entries may not be on disk yet */
+    long long root_change;             /* for krc_flush_root */
     const char *entry;                 /* the end of `path` */
     char upload[KRC_UPLOAD_DIGITS + 1];
     char path[];
@@ -210,6 +211,7 @@ int krc_local_begin(struct krc_file *file, krc_error *error)
         KRC_TRY(file->mode == KRC_FILE_GROWING ? make_subdirectory(file, error)
                                                : make_staging_directory(file, error));
     KRC_TRY(open_descriptor(file, is_new ? O_WRONLY | O_CREAT : O_RDWR, error));
+    f->root_change = krc_root_changed(file->storage);
     return release(file, is_new ? truncate_held(file, 0, error) : KRC_OK);
 }
 
@@ -270,7 +272,6 @@ static int flush_entry(const struct krc_file *file, krc_error *error)
 /* The disk writes all files at once, and one flush of the root serves them all. */
 int krc_local_stage(struct krc_file *files, krc_error *error)
 {
-    bool is_root_flushed = false;
     for (const struct krc_file *file = files; file != NULL; file = file->next) {
         krc_fd_start_writeback(hold(file));
         release(file, KRC_OK);
@@ -280,11 +281,8 @@ int krc_local_stage(struct krc_file *files, krc_error *error)
         KRC_TRY(flush_file(file, error));
         if (f->is_new_below)
             KRC_TRY(flush_entry(file, error));
-        if (f->is_new_in_root && !is_root_flushed) {
-            KRC_TRY(
-                krc_flush_directory(krc_root_of(file->storage), file->storage->location, error));
-            is_root_flushed = true;
-        }
+        if (f->is_new_in_root)
+            KRC_TRY(krc_flush_root(file->storage, f->root_change, error));
         f->is_new_in_root = f->is_new_below = false;
     }
     return KRC_OK;
