@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/vec.h"
 #include "consumer/private.h"
 #include "consumer/source/newest_record.h"
 #include "consumer/source/places.h"
@@ -142,6 +143,28 @@ bool krc_source_find(const krc *handle, const char *topic, int32_t number,
     if (found != NULL)
         krc_describe_partition(found, number, partition);
     return found != NULL;
+}
+
+static int compare_with_place(const void *place, const void *wanted)
+{
+    return strcmp(((const struct krc_log_place *)place)->topic,
+                  ((const struct krc_log_place *)wanted)->topic);
+}
+
+bool krc_source_topic_partition(const krc *handle, const char *topic, size_t i,
+                                struct krc_partition *partition)
+{
+    KRC_HOLD(handle);
+    const struct krc_log_places *places = &handle->places;
+    const struct krc_log_place wanted = {.topic = (char *)(uintptr_t)topic};
+    if (handle->client != NULL)
+        return i <= INT32_MAX && krc_source_find(handle, topic, (int32_t)i, partition);
+    size_t first =
+        krc_count_before(&wanted, places->list, places->count, sizeof wanted, compare_with_place);
+    if (i >= places->count - first || compare_with_place(&places->list[first + i], &wanted) != 0)
+        return false;
+    describe_log(&places->list[first + i], partition);
+    return true;
 }
 
 bool krc_source_broker(const krc *handle, size_t i, struct krc_broker *broker)

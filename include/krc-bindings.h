@@ -238,6 +238,10 @@ struct krc_fetched {
 KRC_API bool krc_describe_fetched(const krc *krc, const char *topic, int32_t partition,
                                   struct krc_fetched *fetched);
 
+/* Like krc_source_partition, but it counts only the partitions of one topic. */
+KRC_API bool krc_source_topic_partition(const krc *krc, const char *topic, size_t i,
+                                        struct krc_partition *partition);
+
 /* ---- Adding metrics -------------------------------------------------------------------------- */
 
 /* List the metrics, and count what happens outside the library. */

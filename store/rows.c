@@ -15,8 +15,9 @@
 
 static const char *const statements[KRC_STATEMENTS] = {
     [KRC_LOAD_OFFSET] = OFFSET_COLUMNS " WHERE o.group_id = ? AND o.topic = ? AND o.partition = ?",
-    [KRC_EACH_OFFSET] = OFFSET_COLUMNS
-    " WHERE o.group_id = coalesce(?, o.group_id) ORDER BY o.group_id, o.topic, o.partition",
+    [KRC_EACH_OFFSET] = OFFSET_COLUMNS " WHERE o.group_id BETWEEN coalesce(?1, '') AND "
+                                       "coalesce(?1, x'ff')" /* blobs follow all texts */
+                                       " ORDER BY o.group_id, o.topic, o.partition",
     [KRC_LOAD_FIRST_RANGE] = "SELECT from_offset, to_offset FROM @histories WHERE group_id = ?"
                              " AND topic = ? AND partition = ? AND history = 1",
     [KRC_IS_LEFT_IN_DEFAULT] =

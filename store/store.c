@@ -244,11 +244,13 @@ static int fail_none(const struct krc_store *store, krc_error *error)
                                : "nothing was committed to it yet");
 }
 
+enum opening { UPGRADES = 1, TRUSTS_TABLES = 2 };
+
 /*
  * Checks that the tables exist and are intact.  If krc was killed while it created the file, SQLite
  * has just rolled it back.
  */
-static int require_tables(struct krc_store *store, krc_error *error)
+static int require_tables(struct krc_store *store, unsigned how, krc_error *error)
 {
     sqlite3_int64 version;
     KRC_TRY(krc_store_query_number(store, "PRAGMA user_version", &version, error));
@@ -256,7 +258,7 @@ static int require_tables(struct krc_store *store, krc_error *error)
     if (version == 0)
         return fail_none(store, error);
     KRC_TRY(krc_store_require_tables(store, error));
-    return check_tables(store, error);
+    return how & TRUSTS_TABLES ? KRC_OK : check_tables(store, error);
 }
 
 static int connect_in(struct krc_store *store, enum krc_store_mode mode, krc_error *error)
@@ -275,7 +277,7 @@ int krc_store_connect_to_read(struct krc_store *store, krc_error *error)
     return connect_in(store, KRC_STORE_READ_ONLY, error);
 }
 
-static int open_file(struct krc_store *store, enum krc_store_mode mode, bool upgrades,
+static int open_file(struct krc_store *store, enum krc_store_mode mode, unsigned how,
                      krc_error *error)
 {
     KRC_TRY(krc_store_require_sqlite(error));
@@ -287,8 +289,8 @@ static int open_file(struct krc_store *store, enum krc_store_mode mode, bool upg
     bool had_log = krc_store_has_wal(store->path);
     int rc = connect_in(store, mode, error);
     if (rc == KRC_OK)
-        rc = require_tables(store, error);
-    if (rc == KRC_OK && upgrades)
+        rc = require_tables(store, how, error);
+    if (rc == KRC_OK && (how & UPGRADES))
         rc = krc_store_upgrade(store, error);
     /* Keep SQLite from checkpointing the write-ahead log into the rejected file when it is
      * closed. */
@@ -298,7 +300,7 @@ static int open_file(struct krc_store *store, enum krc_store_mode mode, bool upg
 }
 
 static int open_store(struct krc_store **store, const char *path, enum krc_store_mode mode,
-                      bool upgrades, const struct krc_interrupt *interrupt, krc_error *error)
+                      unsigned how, const struct krc_interrupt *interrupt, krc_error *error)
 {
     *store = NULL;
     if (path[0] == '\0')
@@ -309,7 +311,7 @@ static int open_store(struct krc_store **store, const char *path, enum krc_store
         return krc_fail_nomem(error, strlen(path));
     }
     s->interrupt = interrupt;
-    int rc = open_file(s, mode, upgrades, error);
+    int rc = open_file(s, mode, how, error);
     if (rc < 0)
         krc_store_close(s);
     else
@@ -326,13 +328,21 @@ int krc_store_open(struct krc_store **store, const char *path, enum krc_store_mo
 int krc_store_open_until(struct krc_store **store, const char *path, enum krc_store_mode mode,
                          const struct krc_interrupt *interrupt, krc_error *error)
 {
-    return open_store(store, path, mode, mode != KRC_STORE_READ_ONLY, interrupt, error);
+    return open_store(store, path, mode, mode != KRC_STORE_READ_ONLY ? UPGRADES : 0, interrupt,
+                      error);
 }
 
 int krc_store_open_as_it_is(struct krc_store **store, const char *path, enum krc_store_mode mode,
                             const struct krc_interrupt *interrupt, krc_error *error)
 {
-    return open_store(store, path, mode, false, interrupt, error);
+    return open_store(store, path, mode, 0, interrupt, error);
+}
+
+int krc_store_open_again(struct krc_store **store, const char *path, enum krc_store_mode mode,
+                         const struct krc_interrupt *interrupt, krc_error *error)
+{
+    unsigned how = TRUSTS_TABLES | (mode != KRC_STORE_READ_ONLY ? UPGRADES : 0);
+    return open_store(store, path, mode, how, interrupt, error);
 }
 
 bool krc_store_was_upgraded(const struct krc_store *store, char note[KRC_UPGRADE_NOTE_MAX])

@@ -55,6 +55,10 @@ int krc_store_open_adding_tables(struct krc_store **store, const char *path,
                                  enum krc_store_mode mode, const struct krc_interrupt *interrupt,
                                  krc_error *error) KRC_MUST_USE;
 
+/* Like krc_store_open_until, but it does not read the small tables to check them. */
+int krc_store_open_again(struct krc_store **store, const char *path, enum krc_store_mode mode,
+                         const struct krc_interrupt *interrupt, krc_error *error) KRC_MUST_USE;
+
 /* Like krc_store_open_until, but does not upgrade an older store, because the caller may still
  * reject the store.  Call krc_store_upgrade before writing more than settings. */
 int krc_store_open_as_it_is(struct krc_store **store, const char *path, enum krc_store_mode mode,

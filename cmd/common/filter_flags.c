@@ -9,17 +9,38 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/vec.h"
 #include "cmd/common/library.h"
 #include "cmd/common/report.h"
 #include "cmd/common/verdict.h"
 
-static int add_term(void *target, const struct cmd_flag *flag, const char *typed, char *value)
+/* The first term sets the property at once, so that a later file or -X finds it set.  The others are added
+ * together, because there may be thousands. */
+static struct {
+    struct krc_filter_term *list;
+    size_t count;
+} terms;
+
+static int add_term(void *target, const struct cmd_flag *flag, const char *, char *value)
 {
     krc_error error;
-    (void)typed;
-    return krc_selection_add(*(krc_config **)target, flag->name, value, &error) < 0
-               ? cmd_fail(&error)
-               : CMD_DONE;
+    if (KRC_GROW(terms.list, terms.count, &error) < 0)
+        return cmd_fail(&error);
+    terms.list[terms.count++] = (struct krc_filter_term){flag->name, value};
+    return terms.count > 1 || krc_selection_add(*(krc_config **)target, terms.list, 1, &error) >= 0
+               ? CMD_DONE
+               : cmd_fail(&error);
+}
+
+int cmd_end_filter_flags(krc_config *config, int status)
+{
+    krc_error error;
+    if (status == CMD_DONE && terms.count > 1 &&
+        krc_selection_add(config, terms.list + 1, terms.count - 1, &error) < 0)
+        status = cmd_fail(&error);
+    free(terms.list);
+    terms = (typeof(terms)){};
+    return status;
 }
 
 const struct cmd_flag cmd_filter_flags[] = {

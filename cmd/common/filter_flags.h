@@ -15,6 +15,9 @@ extern const struct cmd_flag cmd_filter_flags[];
 
 #define CMD_FILTER_TITLE "Filters (a record must match each kind of filter that you give)"
 
+/* Call it with the status of parsing the flags.  It completes record.filter, and returns the new status. */
+int cmd_end_filter_flags(krc_config *config, int status);
+
 /* Prints a hint if a filter seems to be meant for decoded data, or to apply before --tail. */
 void cmd_explain_filters(const krc_config *config, const struct cmd_offset_spec *from);
 

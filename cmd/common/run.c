@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "cmd/common/filter_flags.h"
 #include "cmd/common/library.h"
 #include "cmd/common/parse.h"
 #include "cmd/common/report.h"
@@ -100,7 +101,8 @@ int cmd_run(const struct cmd_command *self, void *arguments, struct cmd_source *
     int status = cmd_source_init(source);
     cmd_hold_findings(); /* a later flag may be -q */
     if (status == CMD_DONE)
-        status = obeying(source, cmd_parse(self, arguments, argc, argv));
+        status = obeying(
+            source, cmd_end_filter_flags(source->config, cmd_parse(self, arguments, argc, argv)));
     cmd_release_findings();
     if (status == CMD_DONE)
         status = cmd_borrow_properties(source, self->name);

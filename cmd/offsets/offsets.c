@@ -66,10 +66,7 @@ static int set_target(void *target, const struct cmd_flag *flag, const char *typ
 
 static bool names_group(const struct offsets_options *options, const char *group)
 {
-    for (size_t i = 0; i < options->group_count; i++)
-        if (strcmp(options->groups[i], group) == 0)
-            return true;
-    return false;
+    return krc_partition_map_find(&options->named_groups, group, 0) != NULL;
 }
 
 static int add_group(void *target, const struct cmd_flag *flag, const char *typed, char *value)
@@ -78,11 +75,10 @@ static int add_group(void *target, const struct cmd_flag *flag, const char *type
     (void)flag;
     if (names_group(options, value))
         return CMD_DONE;
-    const char **groups = realloc(options->groups, (options->group_count + 1) * sizeof *groups);
-    if (groups == NULL)
+    if (KRC_GROW(options->groups, options->group_count, NULL) < 0 ||
+        krc_partition_map_add(&options->named_groups, value, 0, 0, NULL) < 0)
         return cmd_check_value(typed, value, "out of memory");
-    options->groups = groups;
-    groups[options->group_count++] = value;
+    options->groups[options->group_count++] = value;
     options->group = options->group_count == 1 ? value : NULL;
     return CMD_DONE;
 }
@@ -203,6 +199,7 @@ static int start(const struct cmd_command *self, int argc, char **argv)
                                       .source = {.may_be_empty = true}};
     int status = cmd_run(self, &options, &options.source, argc, argv);
     free(options.groups);
+    krc_partition_map_free(&options.named_groups);
     return status;
 }
 

@@ -6,6 +6,7 @@
 #ifndef KRC_CMD_OFFSETS_H
 #define KRC_CMD_OFFSETS_H
 
+#include "base/vec.h"
 #include "cmd/common/admin.h"
 #include "cmd/common/command.h"
 #include "cmd/common/library.h"
@@ -44,6 +45,7 @@ struct offsets_options {
     const char *group;
     /* All values of -g, for actions that accept the flag several times. */
     const char **groups;
+    struct krc_partition_map named_groups; /* the same, to look them up */
     size_t group_count;
     bool all_groups;
     /* The input file of krc offsets import or lag. "-" means standard input. */

@@ -2,6 +2,7 @@
  * krc offsets reset: selects the partitions, and prints or applies the plan.
  */
 #include <inttypes.h>
+#include <krc-bindings.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -69,6 +70,21 @@ static int check_selected(const struct offsets_options *options, const krc_admin
     return rc;
 }
 
+static int choose_in_read_topics(struct planning *planning, const krc *source)
+{
+    const struct krc_committed *row, *last = NULL;
+    struct krc_partition log;
+    for (size_t i = 0; (row = krc_committed_at(planning->current.list, i)) != NULL;
+         i++, last = row) {
+        if (last != NULL && strcmp(last->topic, row->topic) == 0)
+            continue;
+        for (size_t k = 0; krc_source_topic_partition(source, row->topic, k, &log); k++)
+            if (cmd_selects(&planning->options->source.selection, log.topic, log.partition))
+                KRC_TRY(choose(planning, log.topic, log.partition));
+    }
+    return KRC_OK;
+}
+
 /* Chooses partitions with a committed offset, those named in full, and all partitions of the named
  * topics.  Without -t, or with --all-groups, those are the topics that the group has read. */
 static int choose_selected(struct planning *planning)
@@ -76,7 +92,6 @@ static int choose_selected(struct planning *planning)
     const struct krc_topic_set *selection = &planning->options->source.selection;
     const struct krc_committed *row;
     const krc *source = krc_admin_source(planning->admin);
-    const struct krc_existing current = {.list = planning->current.list};
     struct krc_partition log;
     int rc = KRC_OK;
     for (size_t i = 0; rc == KRC_OK && (row = krc_committed_at(planning->current.list, i)); i++)
@@ -87,10 +102,12 @@ static int choose_selected(struct planning *planning)
     bool names_topics = selection->count > 0;
     bool any_log = source != NULL && (names_topics || (target != SHIFT_BY && target != TO_CURRENT));
     bool any_topic = names_topics && !planning->options->all_groups;
-    for (size_t i = 0; any_log && rc == KRC_OK && krc_source_partition(source, i, &log); i++)
-        if (cmd_selects(selection, log.topic, log.partition) &&
-            (any_topic || krc_topic_exists(&current, log.topic)))
+    for (size_t i = 0;
+         any_log && any_topic && rc == KRC_OK && krc_source_partition(source, i, &log); i++)
+        if (cmd_selects(selection, log.topic, log.partition))
             rc = choose(planning, log.topic, log.partition);
+    if (rc == KRC_OK && any_log && !any_topic)
+        rc = choose_in_read_topics(planning, source);
     if (rc < 0 || planning->options->all_groups)
         return rc;
     return check_selected(planning->options, planning->admin, planning->chosen,

@@ -113,12 +113,14 @@ struct krc_existing offsets_logs(const struct offsets_options *options, const kr
 }
 
 /* Distinguishes a topic without committed offsets from one that does not exist. */
-int offsets_missing(const struct offsets_options *options, const krc_admin *admin,
-                    const krc_committed_list *all, size_t i, krc_error *error)
+static int explain_missing(const struct offsets_options *options, const krc_admin *admin,
+                           const krc_committed_list *all, size_t i, bool omits_nearest,
+                           krc_error *error)
 {
     char has_no[400];
     const char *topic = krc_topic_set_name(&options->source.selection, i);
     struct krc_existing known = offsets_logs(options, admin);
+    known.omits_nearest = omits_nearest;
     if (known.handle != NULL && topic[0] != '^' && !krc_topic_exists(&known, topic))
         return krc_fail_missing_topic(&known, topic, NULL, error);
     if (options->file != NULL)
@@ -129,8 +131,14 @@ int offsets_missing(const struct offsets_options *options, const krc_admin *admi
         snprintf(has_no, sizeof has_no, "no group has a committed offset of");
     else
         snprintf(has_no, sizeof has_no, "group \"%s\" has no committed offset of", options->group);
-    known = (struct krc_existing){.has_no = has_no, .list = all};
+    known = (struct krc_existing){.has_no = has_no, .list = all, .omits_nearest = omits_nearest};
     return krc_fail_unmatched(&known, &options->source.selection, i, error);
+}
+
+int offsets_missing(const struct offsets_options *options, const krc_admin *admin,
+                    const krc_committed_list *all, size_t i, krc_error *error)
+{
+    return explain_missing(options, admin, all, i, false, error);
 }
 
 bool offsets_report_missing(const struct offsets_options *options, const krc_admin *admin,
@@ -142,7 +150,8 @@ bool offsets_report_missing(const struct offsets_options *options, const krc_adm
     if (krc_find_unmatched(&selected, &options->source.selection, &unknown, &count, &error) < 0)
         return cmd_fail(&error) == CMD_FAILED;
     for (size_t i = 0; i < count; i++) {
-        (void)offsets_missing(options, admin, rows->all, unknown[i], &error);
+        (void)explain_missing(options, admin, rows->all, unknown[i], i >= KRC_SUGGESTIONS_MAX,
+                              &error);
         (void)cmd_fail(&error);
     }
     free(unknown);
@@ -233,9 +242,15 @@ int offsets_copy_group(krc_committed_list *to, const krc_committed_list *from, c
                        krc_error *error)
 {
     const struct krc_committed *row;
-    for (size_t i = 0; (row = krc_committed_at(from, i)) != NULL; i++)
-        if (strcmp(row->group, group) == 0)
-            KRC_TRY(krc_committed_put_from(to, from, i, error));
+    size_t first = 0;
+    for (size_t end = krc_committed_count(from); first < end;)
+        if (strcmp(krc_committed_at(from, (first + end) / 2)->group, group) < 0)
+            first = (first + end) / 2 + 1;
+        else
+            end = (first + end) / 2;
+    for (size_t i = first;
+         (row = krc_committed_at(from, i)) != NULL && strcmp(row->group, group) == 0; i++)
+        KRC_TRY(krc_committed_put_from(to, from, i, error));
     return KRC_OK;
 }
 

@@ -205,13 +205,18 @@ class Consumer(Handle):
         """The partitions of these topics, or of all.  NotFoundError: a topic does not exist."""
         topics = topic_names(names)
         found: list[tuple[str, int]] = []
+        one = _native.Partition()
         with self._use() as handle:
             self._long_call(lib.krc_load_topics, texts(topics), len(topics))
-            while lib.krc_source_partition(handle, len(found), one := _native.Partition()):
+            while not topics and lib.krc_source_partition(handle, len(found), one):
                 found.append((one.topic.decode(), one.partition))
-        if missing := set(topics) - {topic for topic, _ in found}:
-            raise errors.NotFoundError(f'there is no topic "{min(missing)}"')
-        return [place for place in found if not topics or place[0] in topics]
+            for topic in sorted(set(topics)):
+                first = len(found)
+                while lib.krc_source_topic_partition(handle, text(topic), len(found) - first, one):
+                    found.append((topic, one.partition))
+                if len(found) == first:
+                    raise errors.NotFoundError(f'there is no topic "{topic}"')
+        return found
 
     @exclusive
     def log_offsets(self, topic: str, partition: int) -> LogOffsets:

@@ -408,6 +408,7 @@ FUNCTIONS: dict[str, tuple[Any, ...]] = {  # the result, then the parameters
     "krc_config_skips_existing": (c_bool, c_void_p),
     "krc_list_traffic": (c_size_t, c_void_p, POINTER(BrokerTraffic), c_size_t),
     "krc_describe_fetched": (c_bool, c_void_p, c_char_p, c_int32, POINTER(Fetched)),
+    "krc_source_topic_partition": (c_bool, c_void_p, c_char_p, c_size_t, POINTER(Partition)),
     "krc_stats_set_saved": (c_int, c_void_p, c_char_p, c_int32, c_int64, POINTER(Error)),
     "krc_stats_count_commit": (None, c_void_p, c_bool),
     "krc_stats_count_bad_record": (None, c_void_p),

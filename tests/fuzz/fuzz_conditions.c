@@ -88,7 +88,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     for (struct krc_cursor all = krc_cursor(line.data, line.len); krc_left(&all) > 0;) {
         const struct krc_bytes part = fuzz_until(&all, '\t');
         KRC_AUTO_PTR(free) char *text = strndup((const char *)part.data, part.len);
-        must(krc_selection_add(config, "where", text, &error) == KRC_OK);
+        must(krc_selection_add(config, (&(struct krc_filter_term){"where", text}), 1, &error) ==
+             KRC_OK);
     }
     const struct krc_record record = {.value = fuzz_take(&in, krc_left(&in))};
     if (fuzz_succeeded(krc_selection_new(&selection, &owner, NULL, &error), &error) &&

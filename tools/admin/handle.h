@@ -29,6 +29,7 @@ struct krc_admin {
     char cluster_id[64]; /* of the first cluster that the handle has met; "": none so far */
     /* The path of the offset store, or NULL if the handle has no store. */
     char *store;
+    int64_t store_trusted_until_ms; /* see struct krc_committed_place */
     /* The properties files that suggested commands need.  Only the command sets and owns them. */
     const char **config_files;
     size_t config_file_count;

@@ -210,15 +210,18 @@ void krc_selection_free(struct krc_selection *s)
     free(s);
 }
 
-int krc_selection_add(krc_config *config, const char *kind, const char *text, krc_error *error)
+int krc_selection_add(krc_config *config, const struct krc_filter_term *terms, size_t count,
+                      krc_error *error)
 {
     const char *before = krc_config_text(config, PROPERTY_NAME);
-    struct term term = term_of(kind, text);
     KRC_AUTO(krc_buffer_free) struct krc_buffer all = {0};
-    if (term.kind == TERM_KINDS)
-        return krc_fail(error, KRC_E_INVALID, "there is no filter \"%s\"", kind);
     KRC_TRY(krc_buffer_append(&all, before, strlen(before), error));
-    KRC_TRY(print_term(&all, &term, error));
+    for (const struct krc_filter_term *given = terms; given < terms + count; given++) {
+        const struct term term = term_of(given->kind, given->text);
+        if (term.kind == TERM_KINDS)
+            return krc_fail(error, KRC_E_INVALID, "there is no filter \"%s\"", given->kind);
+        KRC_TRY(print_term(&all, &term, error));
+    }
     return krc_config_set(config, PROPERTY_NAME, (const char *)all.data, error);
 }
 

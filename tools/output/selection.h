@@ -21,8 +21,13 @@ int krc_selection_new(struct krc_selection **selection, const struct krc_field_d
                       const struct krc_field_decoder *decoder, krc_error *error) KRC_MUST_USE;
 void krc_selection_free(struct krc_selection *selection);
 
-/* Adds a term to the property.  `kind`: "key", "header", "grep" or "where". */
-int krc_selection_add(krc_config *config, const char *kind, const char *text,
+struct krc_filter_term {
+    const char *kind; /* "key", "header", "grep" or "where" */
+    const char *text;
+};
+
+/* Adds at least one term to the property.  Each call copies all of it. */
+int krc_selection_add(krc_config *config, const struct krc_filter_term *terms, size_t count,
                       krc_error *error) KRC_MUST_USE;
 
 /*

@@ -4,6 +4,7 @@
 #include "scope/missing.h"
 
 #include <inttypes.h>
+#include <krc-bindings.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -33,13 +34,25 @@ static bool next_existing(const struct krc_existing *known, size_t *at,
     return row != NULL;
 }
 
-bool krc_topic_exists(const struct krc_existing *known, const char *topic)
+static bool next_of_topic(const struct krc_existing *known, const char *topic, size_t *at,
+                          struct existing_place *place)
 {
-    struct existing_place place;
-    for (size_t at = 0; next_existing(known, &at, &place);)
-        if (strcmp(place.topic, topic) == 0)
+    struct krc_partition partition;
+    if (known->handle != NULL) {
+        bool more = krc_source_topic_partition(known->handle, topic, (*at)++, &partition);
+        if (more)
+            *place = (struct existing_place){topic, partition.partition};
+        return more;
+    }
+    while (next_existing(known, at, place))
+        if (strcmp(place->topic, topic) == 0)
             return true;
     return false;
+}
+
+bool krc_topic_exists(const struct krc_existing *known, const char *topic)
+{
+    return next_of_topic(known, topic, &(size_t){0}, &(struct existing_place){});
 }
 
 int krc_find_unmatched(const struct krc_existing *known, const struct krc_topic_set *selection,
@@ -63,7 +76,7 @@ static int missing_name(const struct krc_existing *known, const char *topic, krc
 {
     struct krc_nearest nearest = krc_nearest(topic);
     struct existing_place place;
-    for (size_t at = 0; next_existing(known, &at, &place);)
+    for (size_t at = 0; !known->omits_nearest && next_existing(known, &at, &place);)
         krc_nearest_consider(&nearest, place.topic, strlen(place.topic));
     if (!krc_nearest_is_near(&nearest))
         return krc_fail(error, KRC_E_NOT_FOUND, "%s topic \"%s\"", known->has_no, topic);
@@ -78,9 +91,7 @@ static int missing_partitions(const struct krc_existing *known, const char *topi
     int32_t first = INT32_MAX, last = -1;
     int64_t count = 0;
     char range[64];
-    for (size_t at = 0; next_existing(known, &at, &place);) {
-        if (strcmp(place.topic, topic) != 0)
-            continue;
+    for (size_t at = 0; next_of_topic(known, topic, &at, &place);) {
         first = place.partition < first ? place.partition : first;
         last = place.partition > last ? place.partition : last;
         count++;

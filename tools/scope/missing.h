@@ -12,7 +12,11 @@ struct krc_existing {
     /* The consumer whose metadata lists the existing partitions, or NULL to use `list` instead. */
     const krc *handle;
     const krc_committed_list *list; /* the partitions that have committed offsets */
+    bool omits_nearest;             /* see KRC_SUGGESTIONS_MAX */
 };
+
+/* A search for the nearest name compares all names, so a list of mistakes gets it only for the first ones. */
+enum { KRC_SUGGESTIONS_MAX = 20 };
 
 /* Whether a topic has any partition. */
 bool krc_topic_exists(const struct krc_existing *known, const char *topic);

@@ -226,9 +226,11 @@ int krc_scope_load(const struct krc_scope *scope, krc *handle, struct krc_ranges
     if (scope->use != KRC_SCOPE_INSPECTED)
         report_absent_folders(&s);
     KRC_TRY(load_and_select(&s, ranges, found));
-    for (size_t i = 0; i < scope->topics->count; i++)
-        if (!found[i])
+    for (size_t i = 0, unmatched = 0; i < scope->topics->count; i++)
+        if (!found[i]) {
+            s.known.omits_nearest = ++unmatched > KRC_SUGGESTIONS_MAX;
             KRC_TRY(report_unmatched(&s, i));
+        }
     if (!s.has_missed)
         KRC_TRY(krc_topic_set_each_named(scope->topics, report_missing_partition, &s));
     return ranges->count > 0 ? KRC_OK : refuse_empty_scope(&s);

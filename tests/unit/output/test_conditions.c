@@ -76,7 +76,10 @@ START_TEST(a_lack_of_memory_is_an_error_and_never_a_miss)
     krc_error error;
     int allocation = 0;
     for (size_t i = 0; i < sizeof conditions / sizeof *conditions; i++)
-        ck_assert_int_eq(krc_selection_add(config, "where", conditions[i], &error), KRC_OK);
+        ck_assert_int_eq(krc_selection_add(config,
+                                           (&(struct krc_filter_term){"where", conditions[i]}), 1,
+                                           &error),
+                         KRC_OK);
     for (bool has_failed = true; has_failed;) {
         failing_allocation = ++allocation;
         int rc = select_envelope(config, &error);

@@ -32,7 +32,9 @@ START_TEST(a_text_is_found_at_every_place)
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
         krc_config *config = krc_config_new();
         struct krc_selection *s;
-        ck_assert_int_eq(krc_selection_add(config, "grep", texts[i], NULL), KRC_OK);
+        ck_assert_int_eq(
+            krc_selection_add(config, (&(struct krc_filter_term){"grep", texts[i]}), 1, NULL),
+            KRC_OK);
         ck_assert_int_eq(
             krc_selection_new(&s, &(struct krc_field_decoder_owner){.config = config}, NULL, NULL),
             KRC_OK);
@@ -59,7 +61,9 @@ START_TEST(each_of_many_keys_is_found_and_no_other)
     struct krc_selection *s;
     char key[32];
     for (int i = 0; i < WANTED; i++)
-        ck_assert_int_eq(krc_selection_add(config, "key", key_of(key, i), NULL), KRC_OK);
+        ck_assert_int_eq(
+            krc_selection_add(config, (&(struct krc_filter_term){"key", key_of(key, i)}), 1, NULL),
+            KRC_OK);
     ck_assert_int_eq(
         krc_selection_new(&s, &(struct krc_field_decoder_owner){.config = config}, NULL, NULL),
         KRC_OK);

@@ -28,7 +28,8 @@ int krc_admin_read(krc_admin *admin, const char *group, krc_committed_list **off
     if (*offsets == NULL || *groups == NULL)
         return krc_fail_nomem(error, sizeof **offsets);
     KRC_TRY(all_logs(admin, NULL, &logs, error));
-    const struct krc_committed_place from = {admin->store, logs, .config = admin->config};
+    const struct krc_committed_place from = {admin->store, logs, .config = admin->config,
+                                             .trusted_until_ms = &admin->store_trusted_until_ms};
     if (admin->store != NULL)
         return krc_committed_load(*offsets, *groups, group, &from, error);
     return krc_admin_has_cluster(admin)
@@ -215,6 +216,7 @@ int krc_admin_write(krc_admin *admin, const krc_committed_list *offsets,
     how.store = admin->store;
     how.source = logs;
     how.config = admin->config;
+    how.trusted_until_ms = &admin->store_trusted_until_ms;
     how.now_ms = krc_now_ms();
     return krc_committed_save(offsets, &how, error);
 }

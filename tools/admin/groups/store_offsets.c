@@ -9,6 +9,7 @@
 #include "admin/handle.h"
 #include "admin/groups/store_offsets.h"
 #include "admin/topics.h"
+#include "base/clock.h"
 #include "base/uuid.h"
 #include "consumer/cluster_check.h"
 #include "consumer/private.h"
@@ -81,6 +82,27 @@ static int load_row(void *arg, const char *group, const char *topic, int32_t par
     return rc < 0 ? rc : 0;
 }
 
+/* The check of a store reads all offsets, and a job for many groups opens the store for each.  So that
+ * check gets only a small share of the time. */
+static int open_checked(struct krc_store **store, const struct krc_committed_place *place,
+                        enum krc_store_mode mode, krc_error *error)
+{
+    enum { QUICK_CHECK_MS = 2, TRUST_PER_CHECK = 50 };
+    const krc_config *config = place->config;
+    const struct krc_interrupt *interrupt = config == NULL ? NULL : &config->interrupt;
+    int64_t began_ms = krc_monotonic_ms(), *trusted_until_ms = place->trusted_until_ms;
+    if (config != NULL && config->adds_tables)
+        return krc_store_open_adding_tables(store, place->store, mode, interrupt, error);
+    if (trusted_until_ms != NULL && began_ms < *trusted_until_ms &&
+        krc_store_open_again(store, place->store, mode, interrupt, error) >= 0)
+        return KRC_OK;
+    KRC_TRY(krc_store_open_offsets(store, place->store, mode, interrupt, error));
+    int64_t ended_ms = krc_monotonic_ms();
+    if (trusted_until_ms != NULL && ended_ms - began_ms >= QUICK_CHECK_MS)
+        *trusted_until_ms = ended_ms + TRUST_PER_CHECK * (ended_ms - began_ms);
+    return KRC_OK;
+}
+
 static int open_store(struct krc_store **store, const struct krc_committed_place *place,
                       enum krc_store_mode mode, krc_error *error)
 {
@@ -88,10 +110,7 @@ static int open_store(struct krc_store **store, const struct krc_committed_place
     const krc_config *config = place->config;
     if (config != NULL)
         KRC_TRACE(&config->tracer, KRC_TRACE_STORE, "opening %s", place->store);
-    const struct krc_interrupt *interrupt = config == NULL ? NULL : &config->interrupt;
-    KRC_TRY(config != NULL && config->adds_tables
-                ? krc_store_open_adding_tables(store, place->store, mode, interrupt, error)
-                : krc_store_open_offsets(store, place->store, mode, interrupt, error));
+    KRC_TRY(open_checked(store, place, mode, error));
     if (config != NULL && krc_store_was_upgraded(*store, note))
         krc_admin_note(config, KRC_KIND_STORE_UPGRADED, "%s", note);
     return KRC_OK;

@@ -20,6 +20,8 @@ struct krc_committed_place {
     int64_t now_ms;
     /* The configuration that supplies the interrupt and note callbacks.  May be NULL. */
     const krc_config *config;
+    /* Until then, on the monotonic clock, the store is not checked again.  May be NULL. */
+    int64_t *trusted_until_ms;
 };
 
 /*

@@ -14,11 +14,20 @@
 
 typedef bool selects_fn(const void *selection, const char *topic, int32_t partition);
 
+typedef const struct krc_manifest_file *file_pointer;
+
 static int by_size(const void *left, const void *right)
 {
-    int64_t a = (*(const struct krc_manifest_file *const *)left)->size;
-    int64_t b = (*(const struct krc_manifest_file *const *)right)->size;
-    return (a > b) - (a < b);
+    return krc_order_int64(&(*(const file_pointer *)left)->size,
+                           &(*(const file_pointer *)right)->size);
+}
+
+static int by_size_and_name(const void *left, const void *right)
+{
+    int order = by_size(left, right);
+    return order != 0 ? order
+                      : strcmp((*(const file_pointer *)left)->row.name,
+                               (*(const file_pointer *)right)->row.name);
 }
 
 static bool has_extension_of(const char *name, const struct krc_manifest_file *file)
@@ -69,25 +78,21 @@ static const struct krc_manifest_file *find_original(const struct krc_entry *ent
     return NULL;
 }
 
-/* `files` are sorted by size.  Returns NULL if the entry is listed, or is no copy. */
-static const struct krc_manifest_file *original_of(const struct krc_entry *entry,
-                                                   const struct krc_manifest_file *const *files,
-                                                   size_t count)
+/* `files` are sorted by size and name.  Returns NULL if the entry is listed, or is no copy. */
+static file_pointer original_of(const struct krc_entry *entry, file_pointer *files, size_t count)
 {
-    size_t low = 0, end;
-    for (size_t high = count; low < high;)
-        if (files[(low + high) / 2]->size < entry->bytes)
-            low = (low + high) / 2 + 1;
-        else
-            high = (low + high) / 2;
-    for (end = low; end < count && files[end]->size == entry->bytes; end++)
-        if (strcmp(files[end]->row.name, entry->name) == 0)
-            return NULL;
-    return find_original(entry, files + low, end - low);
+    struct krc_manifest_file like = {.row.name = entry->name, .size = entry->bytes};
+    const file_pointer key = &like;
+    if (krc_find_sorted(&key, files, count, sizeof *files, by_size_and_name) != NULL)
+        return NULL;
+    size_t first = krc_count_before(&key, files, count, sizeof *files, by_size);
+    like.size++;
+    size_t end = krc_count_before(&key, files, count, sizeof *files, by_size);
+    return find_original(entry, files + first, end - first);
 }
 
-static int report_strays(const struct krc_manifest *m, const struct krc_manifest_file *const *files,
-                         size_t count, krc_findings *findings, krc_error *error)
+static int report_strays(const struct krc_manifest *m, file_pointer *files, size_t count,
+                         krc_findings *findings, krc_error *error)
 {
     for (size_t i = 0; i < m->listing.count; i++) {
         const struct krc_entry *entry = &m->listing.entries[i];
@@ -136,7 +141,7 @@ int krc_verify_strays(const struct krc_manifest *m, selects_fn *selects, const v
         if (f->storage == m->storage && f->state == KRC_ARCHIVED_PRESENT && f->size > 0 &&
             selects(selection, f->row.topic, f->row.partition))
             files[count++] = f;
-    krc_sort(files, count, sizeof *files, by_size);
+    krc_sort(files, count, sizeof *files, by_size_and_name);
     int rc = report_strays(m, files, count, findings, error);
     free(files);
     return rc;
