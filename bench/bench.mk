@@ -52,7 +52,7 @@ $B/krc_reader-before: $B/krc_reader.o
 
 # Each target bench-NAME prints its results.  RESULTS.md has those of the jobs that users compare, which
 # are listed here; such a target appends its sections to BENCH_APPEND.  The manual cites the others.
-BENCH_PARTS := headlines programs workers size sql bad-records decoding calls habits latency distance tiered connect archives files fields lakes restore backup
+BENCH_PARTS := headlines programs workers size sql bad-records decoding calls habits latency distance tiered connect archives files fields lakes restore backup waiting
 BENCH_OUT = $(if $(BENCH_APPEND),>>$(BENCH_APPEND))
 BENCH_PYTHON = BUILD=$(BUILD) BROKERS=$(BROKERS) PYTHONPATH=$(BUILD)/python:$(PEERS)/wheel:tests/kafka \
                PYTHONPYCACHEPREFIX=$(abspath $B)/pycache python3 -B
@@ -76,8 +76,12 @@ $B/wheel/bin/krc: $(PACKAGE)/_lists.abi3.so
 	+@$(MAKE) -s wheel >&2
 	@python3 -m venv --clear $B/wheel && $(@D)/pip install -q --no-index $(WHEELS)/*.whl
 
+# The version of OpenSSL in librdkafka's wheel, without the other libraries of its package.
+$B/openssl/libssl.so.3:
+	@scripts/setup openssl && mkdir -p $(@D) && cp -L build/openssl/lib/libssl.so.3 build/openssl/lib/libcrypto.so.3 $(@D)
+
 .PHONY: $(addprefix bench-,prepare headlines production distance first latency regressions)
-bench-prepare bench-production: $(READERS_NEED) $(LOGS_MADE)
+bench-prepare bench-production: $(READERS_NEED) $(LOGS_MADE) $B/openssl/libssl.so.3
 bench-prepare: $B/krc_reader-core $B/wheel/bin/krc $(PEERS)/JavaReader.class ## the programs and the data of bench-headlines
 	+@$(MAKE) -s static BUILD=build/static >&2
 bench-headlines: bench-prepare ## production traffic, full and small batches, the core, the wheel and the static command
@@ -181,6 +185,10 @@ bench-checksums: $B/measure $B/generate $B/krc-unchecked $(BUILD)/krc ## what ch
 .PHONY: bench-restore
 bench-restore: $B/measure $B/generate $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes ## restoring a compressed archive, beside kcat -P
 	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/restoring.py $(BENCH_OUT)
+
+.PHONY: bench-waiting
+bench-waiting: $B/measure $B/generate $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes ## restores, threads, seeks, flushes and growth
+	@BUILD=$(BUILD) BROKERS=$(BROKERS) python3 -B bench/waiting.py $(BENCH_OUT)
 
 .PHONY: bench-connect
 bench-connect: $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes $(BROKERS)/connect/libs ## a replay, beside Kafka Connect's file sink

@@ -6,7 +6,8 @@
  * Topic "bench" with transactions of 20,000 records, of which every 16th is aborted, in batches of
  * about 16 KB.  Keys of 7 bytes, values that look like the JSON of an application.  Producer 1
  * commits, producer 2 aborts, so that a reader can ignore markers.  With FILE, the values are its
- * bytes, again and again.
+ * bytes, again and again.  In the environment, BATCH_BYTES sets another size of batches, and STRETCH
+ * multiplies the time between them.
  */
 #include <fcntl.h>
 #include <stdio.h>
@@ -17,7 +18,7 @@
 
 #include "tests/support/build.h"
 
-enum { PER_TRANSACTION = 20000, ABORT_EVERY = 16, BATCH_BYTES = 16 << 10, RECORDS_MAX = 2000 };
+enum { PER_TRANSACTION = 20000, ABORT_EVERY = 16, RECORDS_MAX = 2000 };
 static const int64_t segment_bytes = 1 << 30;
 
 struct log {
@@ -28,6 +29,12 @@ struct log {
     struct krc_buffer index; /* an entry every 4 KiB, as in a broker */
     int64_t indexed;
 };
+
+static int64_t setting(const char *name, int64_t usual)
+{
+    const char *text = getenv(name);
+    return text != NULL ? strtoll(text, NULL, 10) : usual;
+}
 
 static void die(const char *what)
 {
@@ -130,7 +137,7 @@ static void add_batch(struct log *log, int codec, bool abort_it, int count, size
             .value = {(const uint8_t *)value, value_size},
         };
     }
-    int64_t now = 1700000000000 + log->offset / 8;
+    int64_t now = 1700000000000 + log->offset / 8 * setting("STRETCH", 1);
     build_batch(&log->out, &(struct build_batch){.base_offset = log->offset,
                                                  .last_delta = count - 1,
                                                  .codec = codec,
@@ -148,7 +155,7 @@ static void make_partition(const char *folder, int partition, int codec, int64_t
                            size_t value_size)
 {
     struct log log = {.fd = -1};
-    int64_t per_batch = BATCH_BYTES / (int64_t)(value_size + 16);
+    int64_t per_batch = setting("BATCH_BYTES", 16 << 10) / (int64_t)(value_size + 16);
     per_batch = per_batch < 1 ? 1 : per_batch > RECORDS_MAX ? RECORDS_MAX : per_batch;
     snprintf(log.folder, sizeof log.folder, "%s/bench-%d", folder, partition);
     if (mkdir(log.folder, 0755) != 0)

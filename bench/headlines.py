@@ -50,7 +50,7 @@ def measure_full_batches(broker: Broker, work: str) -> Full:
         names = [*RIVALS, *[JAVA] * (what == PLAIN)]
         commands = readers(broker.secure if what == TLS else broker.bootstrap, topic, names)
         if what == TLS:
-            trust = ["env", f"BENCH_CA={work}/certificates/authority.crt"]
+            trust = ["env", *production.tls_environment(work)]
             commands = {name: trust + command for name, command in commands.items()}
         warm_up({KRC: commands[KRC]}, work)
         taken[what] = in_turns(commands, work, ROUNDS)
@@ -72,7 +72,8 @@ Each client reads {RECORDS:,} records of about 107 bytes from one partition of A
 (`make bench-headlines`). The batches have 16 KB, and 6 % of the transactions are aborted. The \
 last three topics have
 {fewer[0]:,}, {fewer[1]:,} and {fewer[2]:,} records. \
-The figures are medians of {ROUNDS} runs. krc is `libkrc.a` as `make` builds it, with ISA-L.
+The figures are medians of {ROUNDS} runs. krc is `libkrc.a` as `make` builds it, with ISA-L,
+and it uses the OpenSSL from conda-forge.
 The peers are {", ".join(versions)}, and Kafka's own Java consumer.
 
 {table(["topic", "client", "CPU s", "its range", "wall s", "peak MB"], rows)}"""

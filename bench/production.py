@@ -1,4 +1,5 @@
 """Measures what services read: TLS, 12 partitions and records of 1 KB, in small batches."""
+import glob
 import os
 import random
 import re
@@ -19,7 +20,8 @@ PARTITIONS, SAMPLE, VALUE_BYTES = 12, 1200, 1000
 READ, BARE, USUAL, BEST = "`krc_read`", "bare loop", "poll", "best"
 INTERFACES = USUAL, "batch", "callback", "event"
 PINNED = ", pinned"
-MORE_ROUNDS = 5  # short runs vary most, so the two topics of this file get this many times as many
+MORE_ROUNDS = 5  # any of these jobs may go into the README, so they get this many times as many
+OPENSSL = os.path.abspath(f"{BUILD}/bench/openssl")
 TITLES = {KRC: "krc, batches", READ: READ, BEST: "librdkafka's best", USUAL: "its usual poll loop",
           "franz-go": "franz-go", BARE: BARE}
 
@@ -28,6 +30,7 @@ class Job(NamedTuple):
     topic: str
     partitions: int
     has_tls: bool
+    has_systems_openssl: bool = False
 
 
 class Sample(NamedTuple):
@@ -38,7 +41,9 @@ class Sample(NamedTuple):
 
 TOPICS = {"kilo": Sample(1, "none", 120_000), "kilo-lz4": Sample(5, "lz4", 240_000)}
 JOBS = {"1 KB, 5 in a batch, lz4, TLS": Job("kilo-lz4", PARTITIONS, True),
+        "the same, system's OpenSSL": Job("kilo-lz4", PARTITIONS, True, True),
         "1 KB, 1 in a batch, TLS": Job("kilo", PARTITIONS, True),
+        "1 KB, 1 in a batch": Job("kilo", PARTITIONS, False),
         "10 KB, full batches, TLS": Job(builds.TOPICS["10 KB", "none"].name, 1, True),
         "10 KB, full batches": Job(builds.TOPICS["10 KB", "none"].name, 1, False),
         "107 bytes, full batches, TLS": Job(Topic().name, 1, True),
@@ -71,6 +76,16 @@ def fill(broker: Broker) -> None:
             traffic.repeat_log(Path(broker.logs, f"{topic}-{partition}"), sample.records // SAMPLE)
 
 
+def tls_environment(work: str, has_systems_openssl: bool = False) -> list[str]:
+    trust = f"BENCH_CA={work}/certificates/authority.crt"
+    return [trust] if has_systems_openssl else [trust, f"LD_LIBRARY_PATH={OPENSSL}"]
+
+
+def openssl_in(pattern: str) -> str:
+    library = glob.glob(pattern)[0]
+    return re.findall(rb"OpenSSL (3\.\d+\.\d+) ", Path(library).read_bytes())[0].decode()
+
+
 def commands_for(broker: Broker, job: Job, work: str) -> Commands:
     server = broker.secure if job.has_tls else broker.bootstrap
     pin = ["taskset", "-c", str(max(os.sched_getaffinity(0)))]
@@ -81,7 +96,7 @@ def commands_for(broker: Broker, job: Job, work: str) -> Commands:
         readers[name + PINNED] = [f"BENCH_INTERFACE={name}", *pin, *READERS["librdkafka"]]
     commands = {name: [*reader, server] for name, reader in readers.items()}
     commands[BARE] = [traffic.WALL, "-b", server.split(":")[1]]
-    trust = [f"BENCH_CA={work}/certificates/authority.crt"] * job.has_tls
+    trust = tls_environment(work, job.has_systems_openssl) * job.has_tls
     return {name: ["env", *trust, *command, job.topic, str(job.partitions)]
             for name, command in commands.items()}
 
@@ -89,7 +104,7 @@ def commands_for(broker: Broker, job: Job, work: str) -> Commands:
 def measure_job(broker: Broker, job: Job, work: str, rounds: int) -> dict[str, Runs]:
     commands = commands_for(broker, job, work)
     warm_up({KRC: commands[KRC]}, work)
-    taken = in_turns(commands, work, rounds * (MORE_ROUNDS if job.topic in TOPICS else 1))
+    taken = in_turns(commands, work, rounds * MORE_ROUNDS)
     records = same_records({name: runs for name, runs in taken.items() if name != BARE})
     if int(taken[BARE].said[0].split()[0]) != records:
         raise SystemExit(f"the bare loop has not read all of {job.topic}: {taken[BARE].said[0]}")
@@ -128,11 +143,11 @@ def seconds_table(taken: Taken, names: list[str]) -> str:
 
 
 def readme_section(taken: Taken) -> str:
-    """Shows the first job, and the two others in which krc's lead is smallest and largest."""
-    first, *others = taken
+    """Shows the first two jobs, and the two others in which krc's lead is smallest and largest."""
+    first, second, *others = taken
     others.sort(key=lambda title: seconds(taken[title], BEST) / seconds(taken[title], READ))
-    cases = {"production": first, "worst": others[0], "best": others[-1]}
-    rows = {f"{case}: {title}": taken[title] for case, title in cases.items()}
+    cases = {"production: ": first, "": second, "worst: ": others[0], "best: ": others[-1]}
+    rows = {case + title: taken[title] for case, title in cases.items()}
     return f"## Speed\n\n{seconds_table(rows, [READ, BEST, USUAL, 'franz-go'])}"
 
 
@@ -143,11 +158,15 @@ def section(taken: Taken, counted: dict[str, int], rounds: int) -> str:
     counts = [f"{sample.records:,}" for sample in TOPICS.values()]
     return f"""## Production traffic
 
-These are the CPU seconds of whole processes, as medians of {rounds * MORE_ROUNDS} runs for the \
-first two topics, and of {rounds} for the others (`make bench-production`).
-The first two topics have {PARTITIONS} partitions, and {counts[1]} and {counts[0]} records of \
+These are the CPU seconds of whole processes, as medians of {rounds * MORE_ROUNDS} runs \
+(`make bench-production`).
+The two topics with records of 1 KB have {PARTITIONS} partitions, and {counts[1]} and {counts[0]} records of \
 JSON-like text, each with a key and three headers.
 The others are described in the next two sections.
+librdkafka's wheel contains OpenSSL {openssl_in(f"{BUILD}/peers/wheel/*.libs/librdkafka-*")}, so krc \
+and the bare loop use OpenSSL {openssl_in(f"{OPENSSL}/libcrypto.so.3")} from conda-forge.
+Only in the second row do they use the system's OpenSSL \
+{openssl_in("/usr/lib/*/libcrypto.so.3")}. franz-go uses Go's own TLS.
 librdkafka reads with each of its four interfaces (poll, batch, callback and event), both unpinned
 and pinned to one core; its best is the fastest of these eight setups. It checks no CRC, which is
 its default. The bare loop only fetches, decrypts with OpenSSL, checks the CRC, decompresses and
