@@ -19,7 +19,7 @@ struct backup {
     struct metrics_options metrics;
     krc_options *options;
     const char *archive;
-    int64_t keep_ms, full_every_ms;
+    int64_t keep_ms, full_every_ms, jobs;
     bool json, joins, has_group;
     struct cmd_progress progress;
 };
@@ -107,11 +107,12 @@ static int set_backup_registry(void *target, const struct cmd_flag *flag, const 
                : status;
 }
 
-static int pass_period(struct backup *b, const char *option, int64_t ms, const char *flag)
+/* 0 leaves the option unset. */
+static int pass_number(struct backup *b, const char *option, int64_t number, const char *flag)
 {
     char text[24];
-    snprintf(text, sizeof text, "%" PRId64, ms);
-    return set_backup_option(b, (struct cmd_option){option, ms > 0 ? text : NULL, flag});
+    snprintf(text, sizeof text, "%" PRId64, number);
+    return set_backup_option(b, (struct cmd_option){option, number != 0 ? text : NULL, flag});
 }
 
 static int check_backup_flags(void *arg)
@@ -129,13 +130,15 @@ static int check_backup_flags(void *arg)
     if (status == CMD_DONE)
         status = cmd_configure(b->source.config, "strict", "true");
     if (status == CMD_DONE)
-        status = pass_period(b, "full-every-ms", b->full_every_ms, "--full-every");
-    return status == CMD_DONE ? pass_period(b, "keep-ms", b->keep_ms, "--keep") : status;
+        status = pass_number(b, "jobs", b->jobs, "--jobs");
+    if (status == CMD_DONE)
+        status = pass_number(b, "full-every-ms", b->full_every_ms, "--full-every");
+    return status == CMD_DONE ? pass_number(b, "keep-ms", b->keep_ms, "--keep") : status;
 }
 
 static int start_backup(const struct cmd_command *self, int argc, char **argv)
 {
-    struct backup b = {.source = {.any_topic = true}};
+    struct backup b = {.source = {.any_topic = true}, .jobs = KRC_AUTO_JOBS};
     int status = cmd_run(self, &b, &b.source, argc, argv);
     krc_options_free(b.options);
     return status;
@@ -169,7 +172,10 @@ static const struct cmd_flag backup_flags[] = {
      .property = "replay.new.schema"},
     {0, "follow", NULL, "keep saving new records and restore points until Ctrl-C or SIGTERM",
      .set = pass_flag},
-    {0, "jobs", "N", "use N threads (default 1)", .set = pass_flag},
+    {0, "jobs", "N",
+     "use N threads (default: one for each partition, as far as processors and memory allow; with "
+     "--follow, 1)",
+     .set = cmd_set_number, AT(jobs), .least = 1, .most = 1024},
     {0, "join", NULL, "share the work with the other members of the group (-g)",
      .set = set_backup_join},
     {'g', "group", "GROUP", "join this group", .set = set_backup_group, .property = "group.id",

@@ -309,8 +309,8 @@ static const struct cmd_flag run_flags[] = {
      "least hourly",
      .set = set_rotation},
     {0, "jobs", "N",
-     "use N threads (default 1); if there are more threads than partitions, the extra threads help "
-     "with compression",
+     "use N threads (default: one for each partition, as far as processors and memory allow; with "
+     "--follow, 1); threads beyond the number of partitions help with compression",
      .set = cmd_set_number, AT(jobs), .least = 1, .most = 1024},
     {0, "follow", NULL,
      "keep waiting for new records from a cluster, until Ctrl-C or --until @TIME; commit each "
@@ -467,7 +467,7 @@ static int run_with_metrics(void *arg)
 
 static int start(const struct cmd_command *self, int argc, char **argv)
 {
-    struct arguments arguments = {.jobs = 1};
+    struct arguments arguments = {.jobs = KRC_AUTO_JOBS};
     return cmd_run(self, &arguments, &arguments.source, argc, argv);
 }
 

@@ -16,13 +16,22 @@
 #include "cmd/common/report.h"
 #include "cmd/common/run.h"
 #include "cmd/common/verdict.h"
+#include "util/capacity.h"
+#include "util/cleanup.h"
+#include "util/turns.h"
 
 struct verifying {
     struct cmd_source source;
-    struct krc_verify_options options;
+    enum krc_dump dump;
     krc *krc;
     struct krc_replay_partition *parts;
     size_t count;
+    struct log_result {
+        struct krc_verify_summary summary;
+        bool has_summary;
+        struct cmd_account account; /* without a topic if there is none */
+    } *results;                     /* by part */
+    int64_t jobs;
     struct cmd_account *accounts;
     size_t account_count;
     struct krc_findings findings; /* in archives */
@@ -63,25 +72,55 @@ static void report_summary(struct verifying *v, const char *name,
                        "partitions checked");
 }
 
-static void verify_partition(struct verifying *v, const struct krc_replay_partition *part,
-                             enum krc_log_kind kind)
+static enum krc_log_kind kind_of_part(const struct verifying *v, size_t index)
 {
-    struct krc_verify_summary s;
-    krc_error error;
-    char name[272];
-    snprintf(name, sizeof name, "%s-%" PRId32, part->topic, part->partition);
+    return krc_log_kind(v->krc, v->parts[index].topic, v->parts[index].partition);
+}
+
+static void tell_in_turn(void *turn, const struct krc_finding *finding)
+{
+    if (krc_await_turn(turn))
+        krc_findings_add(cmd_findings(), finding->kind, *finding);
+}
+
+/* An archive is read only once, unless it is also dumped. */
+static int verify_partition(void *arg, const struct krc_turn *turn, krc_error *error)
+{
+    const struct verifying *v = arg;
+    const struct krc_replay_partition *part = &v->parts[turn->item];
+    struct log_result *result = &v->results[turn->item];
+    enum krc_log_kind kind = kind_of_part(v, turn->item);
+    KRC_AUTO(krc_findings_clear)
+    krc_findings findings = {.only_counts = true,
+                             .listener = tell_in_turn,
+                             .listener_arg =
+                                 &(struct krc_turn){turn->all, turn->thread, turn->item}};
+    const struct krc_verify_options options = {v->dump, stdout, &findings};
+    if (kind == KRC_LOG_OF_ARCHIVE && options.dump == KRC_DUMP_NOTHING)
+        return KRC_OK;
     if (kind == KRC_LOG_WITHOUT_MANIFEST)
-        CMD_FIND(FILE_MISSING, KRC_IN_PARTITION(part->topic, part->partition, .file = "krc.db"),
-                 "%s has no krc.db, so krc cannot check that it is complete: put krc.db back, or "
+        krc_tell(&findings, KRC_FOUND_FILE_MISSING,
+                 KRC_IN_PARTITION(part->topic, part->partition, .file = "krc.db"),
+                 "%s-%" PRId32
+                 " has no krc.db, so krc cannot check that it is complete: put krc.db back, or "
                  "name the replay's --store with -X archive.store.file=FILE",
-                 name);
-    if (krc_verify(v->krc, part->topic, part->partition, &v->options, &s, &error) < 0) {
-        if (error.code != KRC_E_INTERRUPTED)
-            krc_tell(cmd_findings(), krc_found_of_failure(&error),
-                     KRC_IN_PARTITION(part->topic, part->partition), "%s", error.message);
-    } else if (kind != KRC_LOG_OF_ARCHIVE) {
-        report_summary(v, name, &s, true);
-    }
+                 part->topic, part->partition);
+    int rc = krc_verify(v->krc, part->topic, part->partition, &options, &result->summary, error);
+    if (rc < 0 && rc != KRC_E_INTERRUPTED)
+        krc_tell(&findings, krc_found_of_failure(error),
+                 KRC_IN_PARTITION(part->topic, part->partition), "%s", error->message);
+    result->has_summary = rc >= 0 && kind != KRC_LOG_OF_ARCHIVE;
+    return KRC_OK;
+}
+
+static int report_partition(void *arg, size_t index, krc_error *)
+{
+    struct verifying *v = arg;
+    char name[272];
+    snprintf(name, sizeof name, "%s-%" PRId32, v->parts[index].topic, v->parts[index].partition);
+    if (v->results[index].has_summary)
+        report_summary(v, name, &v->results[index].summary, true);
+    return KRC_OK;
 }
 
 /* ---- Archives -------------------------------------------------------------------------------- */
@@ -128,20 +167,22 @@ static bool is_to_be_verified(const void *source, const char *topic, int32_t par
     return cmd_is_selected(source, &(struct krc_partition){.topic = topic, .partition = partition});
 }
 
-/* An archive is read only once, unless it is also dumped.  So only the other parts stay in the list. */
+/* A dump is printed while it is read.  Afterwards, the parts of archives are no longer in the list. */
 static int verify_all(struct verifying *v, krc_error *error)
 {
-    const struct krc_archive_checks checks = {is_to_be_verified, &v->source, &v->findings,
-                                              report_history,    v,          v->saves_result};
+    const struct krc_archive_checks checks = {
+        is_to_be_verified, &v->source, &v->findings, report_history, v, v->saves_result, v->jobs};
+    size_t threads = v->dump == KRC_DUMP_NOTHING ? krc_count_threads(v->jobs, v->count) : 1;
     size_t kept = 0;
     v->total = (int64_t)v->count;
-    for (size_t i = 0; i < v->count; i++) {
-        enum krc_log_kind kind = krc_log_kind(v->krc, v->parts[i].topic, v->parts[i].partition);
-        if (kind != KRC_LOG_OF_ARCHIVE || v->options.dump != KRC_DUMP_NOTHING)
-            verify_partition(v, &v->parts[i], kind);
-        if (kind != KRC_LOG_OF_ARCHIVE)
+    if ((v->results = calloc(v->count + 1, sizeof *v->results)) == NULL)
+        return cmd_error(error, KRC_E_NOMEM, "out of memory");
+    KRC_TRY(krc_work_in_turns(
+        &(struct krc_work_in_turns){v->count, threads, verify_partition, report_partition, v},
+        error));
+    for (size_t i = 0; i < v->count; i++)
+        if (kind_of_part(v, i) != KRC_LOG_OF_ARCHIVE)
             v->parts[kept++] = v->parts[i];
-    }
     v->count = kept;
     KRC_TRY(krc_verify_archives(krc_archives_of(v->krc), &checks, error));
     return krc_verify_unlisted(v->krc, &checks, error);
@@ -149,43 +190,82 @@ static int verify_all(struct verifying *v, krc_error *error)
 
 /* ---- The account: what a reader would see -------------------------------------------------- */
 
-static int report_event(void *arg, void *owner, const struct krc_event *event, krc_error *error)
+struct accounting {
+    const struct verifying *v;
+    krc **consumers; /* by thread; the first is the command's own */
+};
+
+struct accounted_part {
+    const struct krc_turn *turn;
+    bool is_verbose;
+};
+
+static int report_event(void *arg, void *, const struct krc_event *event, krc_error *)
 {
-    (void)arg, (void)owner, (void)error;
-    cmd_report_event(event);
+    const struct accounted_part *part = arg;
+    if ((event->type != KRC_EVENT_CAUGHT_UP || part->is_verbose) && krc_await_turn(part->turn))
+        cmd_report_event(event);
     return KRC_OK;
 }
 
 /* What cannot be read was usually reported as a fault already. */
-static void report_failure(void *arg, void *owner, const krc_error *failure)
+static void report_failure(void *arg, void *, const krc_error *failure)
 {
-    (void)arg, (void)owner;
-    if (!cmd_has_failed())
+    if (krc_await_turn(((const struct accounted_part *)arg)->turn) && !cmd_has_failed())
         cmd_fail(failure);
 }
 
-/* Reads again, as krc read does, for the account. */
-static int read_all(struct verifying *v, struct krc_scan *scan, krc_error *error)
+static int account_for_partition(void *arg, const struct krc_turn *turn, krc_error *error)
 {
     static const struct krc_scan_ops ops = {.event = report_event, .failure = report_failure};
-    *scan = (struct krc_scan){v->krc, &ops, v, .timeout_ms = KRC_SCAN_FOREVER};
-    for (size_t i = 0; i < v->count; i++)
-        if (krc_scan_add(scan, v->parts[i].topic, v->parts[i].partition, KRC_EARLIEST, KRC_NO_END,
-                         NULL, error) == KRC_E_NOMEM)
-            return KRC_E_NOMEM;
-    return krc_scan_run(scan, error);
+    const struct accounting *a = arg;
+    const struct krc_replay_partition *part = &a->v->parts[turn->item];
+    krc **consumer = &a->consumers[turn->thread];
+    struct krc_position p;
+    if (*consumer == NULL) {
+        KRC_TRY(krc_open_own_consumer(consumer, a->v->source.config, error));
+        cmd_drop_events(*consumer);
+    }
+    KRC_AUTO(krc_scan_clear)
+    struct krc_scan scan = {*consumer, &ops,
+                            &(struct accounted_part){turn, a->v->source.messages.verbose},
+                            .timeout_ms = KRC_SCAN_FOREVER};
+    if (krc_scan_add(&scan, part->topic, part->partition, KRC_EARLIEST, KRC_NO_END, NULL, error) ==
+        KRC_E_NOMEM)
+        return KRC_E_NOMEM;
+    KRC_TRY(krc_scan_run(&scan, error));
+    if (krc_position(*consumer, part->topic, part->partition, &p) == KRC_OK && p.position >= 0)
+        a->v->results[turn->item].account =
+            (struct cmd_account){part->topic, part->partition, p.read, p.undecided, 0};
+    return KRC_OK;
+}
+
+/* Reads again, as krc read does.  A further consumer would have to load the manifests of archives again. */
+static int read_all(struct verifying *v, krc_error *error)
+{
+    size_t threads = krc_archives_of(v->krc)->count > 0 ? 1 : krc_count_threads(v->jobs, v->count);
+    KRC_AUTO_PTR(free) krc **consumers = calloc(threads, sizeof *consumers);
+    if (consumers == NULL)
+        return cmd_error(error, KRC_E_NOMEM, "out of memory");
+    consumers[0] = v->krc;
+    for (struct krc_event event; krc_event_next(v->krc, &event) == 1;)
+        cmd_report_event(&event);
+    int rc =
+        krc_work_in_turns(&(struct krc_work_in_turns){v->count, threads, account_for_partition,
+                                                      .arg = &(struct accounting){v, consumers}},
+                          error);
+    while (--threads > 0)
+        krc_close(consumers[threads]);
+    return rc;
 }
 
 static int report_accounts(struct verifying *v, krc_error *error)
 {
     size_t judged = v->account_count; /* the library has reported what archives lack */
     for (size_t i = 0; i < v->count; i++) {
-        const struct krc_replay_partition *part = &v->parts[i];
-        struct krc_position p;
         KRC_TRY(KRC_GROW(v->accounts, v->account_count, error));
-        if (krc_position(v->krc, part->topic, part->partition, &p) == KRC_OK && p.position >= 0)
-            v->accounts[v->account_count++] =
-                (struct cmd_account){part->topic, part->partition, p.read, p.undecided, 0};
+        if (v->results[i].account.topic != NULL)
+            v->accounts[v->account_count++] = v->results[i].account;
     }
     cmd_wipe_progress();
     cmd_set_summary("checked %" PRId64 " record%s in %" PRId64 " partition%s", v->records,
@@ -222,8 +302,7 @@ static int verify(struct verifying *v, krc_error *error)
     if (rc == KRC_OK)
         cmd_report_absent(&v->source, v->krc);
     if (!v->json) /* the report begins */
-        cmd_set_finding_style(v->options.dump == KRC_DUMP_NOTHING ? CMD_REPORT
-                                                                  : CMD_REPORT_ON_STDERR);
+        cmd_set_finding_style(v->dump == KRC_DUMP_NOTHING ? CMD_REPORT : CMD_REPORT_ON_STDERR);
     if (rc == KRC_OK)
         rc = cmd_list_partitions(&v->source, KRC_SCOPE_INSPECTED, v->krc, &v->parts, &v->count,
                                  error);
@@ -237,24 +316,22 @@ static int verify(struct verifying *v, krc_error *error)
 static int run(void *arg)
 {
     struct verifying *v = arg;
-    struct krc_scan scan = {0};
     krc_error error;
     cmd_set_finding_style(v->json ? CMD_JSON : CMD_PLAIN);
-    cmd_progress_begin(&v->progress, v->options.dump == KRC_DUMP_NOTHING);
-    v->options.out = stdout;
-    v->options.findings = v->findings.parent = cmd_findings();
+    cmd_progress_begin(&v->progress, v->dump == KRC_DUMP_NOTHING);
+    v->findings.parent = cmd_findings();
     int rc = verify(v, &error);
     bool written = cmd_flush() == CMD_DONE; /* before the account */
     if (rc == KRC_OK && written)
-        rc = read_all(v, &scan, &error);
+        rc = read_all(v, &error);
     if (rc == KRC_OK && written)
         rc = report_accounts(v, &error);
     if (rc < 0)
         cmd_fail(&error);
-    krc_scan_clear(&scan);
     krc_close(v->krc);
     krc_findings_clear(&v->findings);
     free(v->accounts);
+    free(v->results);
     free(v->parts);
     cmd_wipe_progress();
     return written ? CMD_DONE : CMD_FAILED;
@@ -266,7 +343,7 @@ static int set_dump(void *target, const struct cmd_flag *flag, const char *typed
 {
     (void)typed;
     (void)value;
-    ((struct verifying *)target)->options.dump = (enum krc_dump)flag->least;
+    ((struct verifying *)target)->dump = (enum krc_dump)flag->least;
     return CMD_DONE;
 }
 
@@ -278,6 +355,9 @@ static const struct cmd_flag flags[] = {
     {0, "save-result", NULL,
      "save the result in the backup, so that krc status reports any damage until it is repaired",
      .set = cmd_set_true, .at = offsetof(struct verifying, saves_result)},
+    {0, "jobs", "N",
+     "use N threads (default: one for each partition, as far as processors and memory allow)",
+     .set = cmd_set_number, .at = offsetof(struct verifying, jobs), .least = 1, .most = 1024},
     {'J', "json", NULL,
      "print each finding as a line of JSON, and nothing else, on standard output",
      .set = cmd_set_true, .at = offsetof(struct verifying, json)},
@@ -288,7 +368,7 @@ static int check(void *arg)
 {
     struct verifying *v = arg;
     struct cmd_source *source = &v->source;
-    if (v->json && v->options.dump != KRC_DUMP_NOTHING)
+    if (v->json && v->dump != KRC_DUMP_NOTHING)
         return cmd_usage(
             "verify: -J prints only JSON on standard output: leave out --batches and --records");
     if (krc_config_get(source->config, "offset.store.file") != NULL ||
@@ -297,7 +377,7 @@ static int check(void *arg)
             "verify: uses no stored offsets: leave out the properties offset.store.file "
             "and group.id");
     const char *dropped = krc_config_get(source->config, "record.drop");
-    if (v->options.dump >= KRC_DUMP_RECORDS && dropped != NULL && *dropped != '\0')
+    if (v->dump >= KRC_DUMP_RECORDS && dropped != NULL && *dropped != '\0')
         return cmd_usage("verify: --records cannot apply record.drop: leave out one of the two");
     int status = cmd_source_check(source, "verify"); /* it needs all files of an archive: */
     return status == CMD_DONE ? cmd_configure(source->config, "archive.start.ms", "0") : status;
@@ -305,7 +385,7 @@ static int check(void *arg)
 
 static int start(const struct cmd_command *self, int argc, char **argv)
 {
-    struct verifying v = {.source = {.only_folders = true}};
+    struct verifying v = {.source = {.only_folders = true}, .jobs = KRC_AUTO_JOBS};
     return cmd_run(self, &v, &v.source, argc, argv);
 }
 

@@ -1213,6 +1213,7 @@ KRC_API void krc_verification_free(krc_verification *verification);
  * groups against the manifest.  A damaged or missing file does not fail the call, so check
  * krc_verification_is_sound.  Options:
  *
+ *     jobs         the number of threads, or KRC_AUTO_JOBS; with several, callbacks come from any of them
  *     log-dir      a location to which finished files were moved, or another group member's
  *                  archive; repeatable
  *     save-result  record any damage in the backup, so that krc_check_backup reports it until it is

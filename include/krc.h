@@ -1695,6 +1695,11 @@ struct krc_replay_result {
     /* may grow */
 };
 
+/* As a number of jobs, this lets krc choose up to 16 threads, from the number of partitions and from the
+ * processors and memory that the process may use, also in a container.  A replay that follows its topics,
+ * or whose other options need a single job, gets one thread. */
+#define KRC_AUTO_JOBS (-1)
+
 /* The options of krc_replay.  Each callback may be NULL.  Callbacks are called one at a time, and
  * with several `jobs` from any thread. */
 typedef struct krc_replay_options {
@@ -1710,7 +1715,7 @@ typedef struct krc_replay_options {
     struct krc_bytes delimiter;
     int64_t rotate_bytes; /* start a new file at this size; 0 means never */
     int rotate_hours;     /* "rotate.interval.ms" in hours; with 0, that property decides */
-    /* The number of threads, which is at least 1, and exactly 1 for SQLite.  Threads without a
+    /* The number of threads, or KRC_AUTO_JOBS; 0 means 1.  SQLite takes only one.  Threads without a
      * partition decompress and compress for the others.  The output does not depend on it. */
     int jobs;
     /* End when the output of all partitions contains this many records; 0 means no limit.  It

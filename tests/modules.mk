@@ -60,7 +60,7 @@ TESTS_scope                    := py/ranges py/scope py/starts cli/read
 TESTS_store_tables             := unit/archive/test_commit unit/archive/test_manifest
 TESTS_txnfilter                := $(addprefix unit/consumer/test_,cases corrupt fixtures merge% missing online) \
                                   unit/kafka/cluster/test_fates
-TESTS_util                     := $(addprefix unit/base/test_,base json%) cli/offsets
+TESTS_util                     := $(addprefix unit/base/test_,base json%) unit/util/% cli/offsets
 TESTS_window                   := py/%windows py/bounds py/times py/starts
 
 # Most tests of these modules need servers or engines that are downloaded, so `make test` only names them.

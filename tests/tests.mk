@@ -92,7 +92,7 @@ check-fast: ## what a change breaks most often, within a minute
 THREADED_NAMES := %/test_workers %/test_unpacker %/test_committer %/test_replay %/test_follow \
                   %/test_live %/test_closing %/test_embedded %/test_stats %/backup/test_archives \
                   %/backup/test_points %/test_between_polls %/test_commit_model %/test_store_commits \
-                  %/test_storage %/test_finished %/test_slow %/test_progress %/replay/group/test_member
+                  %/test_turns %/test_storage %/test_finished %/test_slow %/test_progress %/replay/group/test_member
 THREADED := $(filter $(THREADED_NAMES),$(UNIT_BIN))
 
 .PHONY: check-threads threaded threaded-programs
@@ -103,7 +103,7 @@ threaded: threaded-programs $(TEST_TOOLS)/installed
 	$(foreach name,$(THREADED_NAMES),$(if $(filter $(name),$(UNIT_BIN)),,$(error no test matches $(name))))
 	@$(FAULT_RUN) $(IN_MEMORY) TSAN_OPTIONS=die_after_fork=0:suppressions=$(CURDIR)/tests/support/tsan.supp \
 	    scripts/tally -j threads "RECORDS=24000 sh tests/fault/sharing.sh" "sh tests/cli/replay.sh" \
-	    "sh tests/cli/metrics.sh" $(THREADED)
+	    "sh tests/cli/metrics.sh" "sh tests/cli/verify.sh" $(THREADED)
 
 # A broker that sends invalid responses.
 HOSTILE := $(BUILD)/tests/cli/hostile

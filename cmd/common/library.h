@@ -36,6 +36,7 @@
 #include "migrate/match/hash.h"
 #include "output/decode/decoder.h"
 #include "output/formats.h"
+#include "output/read_ahead.h"
 #include "output/record_text.h"
 #include "output/selection.h"
 #include "store/store.h"

@@ -105,15 +105,18 @@ class Verification:
 def verify_archive(archive: Path, partitions: Selection | None = None, *,
                    log_dir: Path | Iterable[Path] = (), properties: Properties | None = None,
                    config_file: Path | None = None,
-                   findings: Findings | None = None, save_result: bool = False) -> Verification:
+                   findings: Findings | None = None, save_result: bool = False,
+                   jobs: int = 1) -> Verification:
     """Checks all files and saved groups against the archive's manifest, as `krc verify` does.
 
     A damaged or missing file raises no exception: check the result.  `log_dir` names places to
     which finished files were moved.  `save_result` stores the damage in the backup, so that
-    check_backup() reports it until a repair.  The other arguments are those of list_files().
+    check_backup() reports it until a repair.  `jobs` is the number of threads; with -1, krc chooses
+    it.  The other arguments are those of list_files().
     """
     config = Config(properties or {}, config_file, None, findings)
+    options = Options(log_dir=paths_of(log_dir), save_result=save_result, jobs=jobs)
     config.long_call(lib.krc_verify_archive, config.pointer, text(archive),
-                     Options(log_dir=paths_of(log_dir), save_result=save_result).select(partitions),
+                     options.select(partitions),
                      found := Object(lib.krc_verification_free))
     return Verification(found)

@@ -56,7 +56,8 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
     levels of directories, such as "hour", "year,month,day" or "value.tenant,day".  `time_field`,
     such as "value.at,value.sent_at", gives them their time in place of the record's timestamp.
     `columns`, such as "value.*,at=offset", writes flat rows.  `drop`, such as "value.email,key",
-    keeps fields out of the output.  krc_replay_options in krc.h has the rest.
+    keeps fields out of the output.  With `jobs=-1`, krc chooses the number of threads.
+    krc_replay_options in krc.h has the rest.
     """
     if start is None:
         start = STORED if join else default_start(properties)

@@ -8,7 +8,7 @@ $(BACKUP_CLUSTER): $(BACKUP_CLUSTER).o $(SUPPORT_OBJ) $(BUILD)/libkrc.a
 check-formats: $(BACKUP_CLUSTER)
 
 .PHONY: backups
-backups: $(BUILD)/krc $(BACKUP_CLUSTER) $(TEST_TOOLS)/installed
+backups: $(BUILD)/krc $(BUILD)/tests/fault/shim.so $(BACKUP_CLUSTER) $(TEST_TOOLS)/installed
 	@KRC=$(BUILD)/krc $(IN_MEMORY) scripts/tally -j backups \
 	    $(patsubst %,"$(PYTEST) %",$(call in_part,$(wildcard tests/backup/test_*.py)))
 

@@ -82,7 +82,8 @@
     X(COMPRESS, "compress", TEXT, "krc_run_backup", .check = check_compression) \
     X(KEEP_MS, "keep-ms", NUMBER, "krc_prune, krc_run_backup", .least = 1, .most = INT64_MAX / 2) \
     X(FULL_EVERY_MS, "full-every-ms", NUMBER, "krc_run_backup", .least = 1, .most = INT64_MAX / 2) \
-    X(JOBS, "jobs", NUMBER, "krc_run_backup", .least = 1, .most = 1024, .default_value = 1) \
+    X(JOBS, "jobs", NUMBER, "krc_run_backup, krc_verify_archive", .least = KRC_AUTO_JOBS, .most = 1024, \
+      .default_value = 1) \
     X(FOLLOW, "follow", SWITCH, "krc_run_backup") \
     X(JOIN, "join", SWITCH, "krc_run_backup") \
     X(MAX_AGE_MS, "max-age-ms", NUMBER, "krc_check_backup", .least = 1, .most = INT64_MAX / 2) \

@@ -95,9 +95,13 @@ static int verify_paths(krc_verification *v, const krc_config *config, const cha
                         "its store elsewhere, set archive.store.file",
                         set->other_count > 0 ? set->others[0] : archive);
     KRC_TRY(krc_check_archived(options, archive, set->manifests, set->count, error));
-    const struct krc_archive_checks checks = {
-        krc_options_cover, options, &v->findings,
-        add_verified,      v,       krc_option_number(options, KRC_OPTION_SAVE_RESULT)};
+    const struct krc_archive_checks checks = {krc_options_cover,
+                                              options,
+                                              &v->findings,
+                                              add_verified,
+                                              v,
+                                              krc_option_number(options, KRC_OPTION_SAVE_RESULT),
+                                              krc_option_number(options, KRC_OPTION_JOBS)};
     KRC_TRY(krc_verify_archives(set, &checks, error));
     krc_sort(v->rows, v->count, sizeof *v->rows, by_verified_history);
     return KRC_OK;

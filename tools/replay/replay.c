@@ -19,6 +19,7 @@
 #include "replay/reported.h"
 #include "replay/window_start.h"
 #include "store_tables/filtered.h"
+#include "util/capacity.h"
 
 /* ---- Threads ------------------------------------------------------------------------------- */
 
@@ -46,14 +47,20 @@ static void *work(void *arg)
     return NULL;
 }
 
-static size_t count_threads(const krc_replay_options *options)
+/* A follower mostly waits, and would hold the connections and the memory of its threads for good. */
+static int choose_threads(const struct krc_replay_run *run)
 {
-    return options->jobs > 1 ? (size_t)options->jobs : 1;
+    const krc_replay_options *o = run->options;
+    krc_replay_options with_jobs = *o;
+    with_jobs.jobs = 2;
+    bool keeps_one = o->follow || o->join || o->max_records > 0 ||
+                     KRC_OPTIONAL(run->kind.format->objection, run->config, &with_jobs) != NULL;
+    return (int)krc_count_threads(o->jobs, keeps_one ? 1 : o->partition_count);
 }
 
 static size_t count_jobs(const krc_replay_options *options)
 {
-    size_t threads = count_threads(options), partitions = options->partition_count;
+    size_t threads = (size_t)options->jobs, partitions = options->partition_count;
     return threads > partitions && partitions > 0 ? partitions : threads;
 }
 
@@ -62,7 +69,7 @@ static size_t count_jobs(const krc_replay_options *options)
 static int work_together(struct krc_replay_run *run, const struct krc_replay_partition *partitions,
                          size_t count, krc_error *error)
 {
-    size_t wanted = count_threads(run->options), started = 0;
+    size_t wanted = (size_t)run->options->jobs, started = 0;
     int rc = KRC_OK;
     pthread_t *threads = calloc(wanted, sizeof *threads);
     run->partitions = partitions;
@@ -386,7 +393,6 @@ static int run_all(struct krc_replay_run *run, krc_error *error)
         here.moved && *cluster_id != '\0' && !krc_policy_of(run->config)->moves_each_partition;
     int is_checked = may_move ? krc_check_move(run, cluster_id, error) : 1;
     KRC_TRY(is_checked);
-    raise_descriptor_limit();
     run->jobs = count_jobs(run->options);
     run->writers_per_commit = count_writers_per_commit(run);
     krc_committer_init(&run->committer, &run->output);
@@ -408,7 +414,7 @@ static int run_all(struct krc_replay_run *run, krc_error *error)
 
 /* ---- From topics to partitions -------------------------------------------------------------- */
 
-/* The options of a run that finds its partitions by itself. */
+/* The options of a run, with the partitions that it has found and the threads that it has chosen. */
 struct resolved_options {
     struct krc_scope scope;
     struct krc_ranges ranges;
@@ -478,6 +484,10 @@ static int check_and_run(struct krc_replay_run *run, struct resolved_options *re
         KRC_TRY(resolve_scope(run, resolved, error));
     run->config->has_window_starts = run->range.start_kind == KRC_START_TIME;
     KRC_TRY(find_source(run, error));
+    raise_descriptor_limit();
+    resolved->options = *run->options;
+    resolved->options.jobs = choose_threads(run);
+    run->options = &resolved->options;
     return run_all(run, error);
 }
 

@@ -6,34 +6,7 @@
 #ifndef KRC_BACKUP_VERIFY_ARCHIVE_H
 #define KRC_BACKUP_VERIFY_ARCHIVE_H
 
-#include "base/findings/findings.h"
-#include "admin/options.h"
-#include "archive/archives.h"
-
-/* One history of a partition. */
-struct krc_archive_summary {
-    const struct krc_manifest_history *history;
-    int64_t start, end;
-    /* The number and the total size of the files that exist. */
-    int64_t files, bytes;
-    /* How many of `files` have no checksum, because an earlier release stored none. */
-    int64_t unchecked;
-    /* How many records were read or, if the files are not parsed, the manifest's count. */
-    int64_t records;
-    int64_t batches, markers; /* how many batches and transaction markers were read */
-    struct krc_account account;
-    int64_t undecided;
-};
-
-struct krc_archive_checks {
-    krc_restore_selects_fn *selects;
-    const void *selection;
-    struct krc_findings *findings;
-    /* Called with the result of each history.  May be NULL. */
-    int (*checked)(void *arg, const struct krc_archive_summary *summary, krc_error *error);
-    void *arg;
-    bool saves_result; /* store the result in the backup, for krc status */
-};
+#include "backup/verify/history.h"
 
 /* Lets krc_open look up no more of an archive than these checks need. */
 void krc_verify_only(krc_config *config, const struct krc_archive_checks *checks);
