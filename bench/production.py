@@ -22,6 +22,7 @@ INTERFACES = USUAL, "batch", "callback", "event"
 PINNED = ", pinned"
 MORE_ROUNDS = 5  # any of these jobs may go into the README, so they get this many times as many
 OPENSSL = os.path.abspath(f"{BUILD}/bench/openssl")
+OPENSSL_FROM_CONDA = f"LD_LIBRARY_PATH={OPENSSL}"
 TITLES = {KRC: "krc, batches", READ: READ, BEST: "librdkafka's best", USUAL: "its usual poll loop",
           "franz-go": "franz-go", BARE: BARE}
 
@@ -30,7 +31,6 @@ class Job(NamedTuple):
     topic: str
     partitions: int
     has_tls: bool
-    has_systems_openssl: bool = False
 
 
 class Sample(NamedTuple):
@@ -40,8 +40,8 @@ class Sample(NamedTuple):
 
 
 TOPICS = {"kilo": Sample(1, "none", 120_000), "kilo-lz4": Sample(5, "lz4", 240_000)}
-JOBS = {"1 KB, 5 in a batch, lz4, TLS": Job("kilo-lz4", PARTITIONS, True),
-        "the same, system's OpenSSL": Job("kilo-lz4", PARTITIONS, True, True),
+PRODUCTION, SYSTEM = "1 KB, 5 in a batch, lz4, TLS", "the same, system's OpenSSL"
+JOBS = {PRODUCTION: Job("kilo-lz4", PARTITIONS, True),
         "1 KB, 1 in a batch, TLS": Job("kilo", PARTITIONS, True),
         "1 KB, 1 in a batch": Job("kilo", PARTITIONS, False),
         "10 KB, full batches, TLS": Job(builds.TOPICS["10 KB", "none"].name, 1, True),
@@ -76,9 +76,8 @@ def fill(broker: Broker) -> None:
             traffic.repeat_log(Path(broker.logs, f"{topic}-{partition}"), sample.records // SAMPLE)
 
 
-def tls_environment(work: str, has_systems_openssl: bool = False) -> list[str]:
-    trust = f"BENCH_CA={work}/certificates/authority.crt"
-    return [trust] if has_systems_openssl else [trust, f"LD_LIBRARY_PATH={OPENSSL}"]
+def tls_environment(work: str) -> list[str]:
+    return [f"BENCH_CA={work}/certificates/authority.crt", OPENSSL_FROM_CONDA]
 
 
 def openssl_in(pattern: str) -> str:
@@ -96,23 +95,29 @@ def commands_for(broker: Broker, job: Job, work: str) -> Commands:
         readers[name + PINNED] = [f"BENCH_INTERFACE={name}", *pin, *READERS["librdkafka"]]
     commands = {name: [*reader, server] for name, reader in readers.items()}
     commands[BARE] = [traffic.WALL, "-b", server.split(":")[1]]
-    trust = tls_environment(work, job.has_systems_openssl) * job.has_tls
+    trust = tls_environment(work) * job.has_tls
     return {name: ["env", *trust, *command, job.topic, str(job.partitions)]
             for name, command in commands.items()}
 
 
 def measure_job(broker: Broker, job: Job, work: str, rounds: int) -> dict[str, Runs]:
     commands = commands_for(broker, job, work)
+    for name in (KRC, READ, BARE) if job == JOBS[PRODUCTION] else ():
+        commands[name + SYSTEM] = [word for word in commands[name] if word != OPENSSL_FROM_CONDA]
     warm_up({KRC: commands[KRC]}, work)
     taken = in_turns(commands, work, rounds * MORE_ROUNDS)
-    records = same_records({name: runs for name, runs in taken.items() if name != BARE})
+    records = same_records({name: runs for name, runs in taken.items() if BARE not in name})
     if int(taken[BARE].said[0].split()[0]) != records:
         raise SystemExit(f"the bare loop has not read all of {job.topic}: {taken[BARE].said[0]}")
     return taken
 
 
 def measure(broker: Broker, work: str, rounds: int) -> Taken:
-    return {title: measure_job(broker, job, work, rounds) for title, job in JOBS.items()}
+    """Both kinds of OpenSSL take the same turns, and their rows share the runs of the peers."""
+    taken = {title: measure_job(broker, job, work, rounds) for title, job in JOBS.items()}
+    first = taken[PRODUCTION]
+    with_systems = first | {name: first[name + SYSTEM] for name in (KRC, READ, BARE)}
+    return {PRODUCTION: first, SYSTEM: with_systems} | taken
 
 
 def instructions(broker: Broker, work: str) -> dict[str, int]:
@@ -167,6 +172,8 @@ librdkafka's wheel contains OpenSSL {openssl_in(f"{BUILD}/peers/wheel/*.libs/lib
 and the bare loop use OpenSSL {openssl_in(f"{OPENSSL}/libcrypto.so.3")} from conda-forge.
 Only in the second row do they use the system's OpenSSL \
 {openssl_in("/usr/lib/*/libcrypto.so.3")}. franz-go uses Go's own TLS.
+The newer AES-GCM is faster only on a processor with AVX-512, and this one \
+{"has" if "avx512f" in Path("/proc/cpuinfo").read_text() else "lacks"} it.
 librdkafka reads with each of its four interfaces (poll, batch, callback and event), both unpinned
 and pinned to one core; its best is the fastest of these eight setups. It checks no CRC, which is
 its default. The bare loop only fetches, decrypts with OpenSSL, checks the CRC, decompresses and
