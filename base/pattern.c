@@ -8,6 +8,7 @@
 #define PCRE2_CODE_UNIT_WIDTH 0 /* the names of functions and types include the width */
 #include <krc-bindings.h>
 #include <pcre2.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -74,13 +75,42 @@ static const struct {
 } spellings[] = {
     {"{,", "{0,"}, {"\\<", "[[:<:]]"}, {"\\>", "[[:>:]]"}, {"\\`", "\\A"}, {"\\'", "\\z"}};
 
+/* Translates a class such as Java's \p{Alnum}, and returns its length, or 0 if there is none. */
+static size_t respell_class(const char *text, bool is_in_set, char **out)
+{
+    static const char names[][8] = {"Alnum", "Alpha", "ASCII", "Blank", "Cntrl", "Digit", "Graph",
+                                    "Lower", "Print", "Punct", "Space", "Upper", "XDigit"};
+    if (strncmp(text, "\\p{", 3) != 0 && strncmp(text, "\\P{", 3) != 0)
+        return 0;
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        size_t len = strlen(names[i]);
+        if (strncmp(text + 3, names[i], len) != 0 || text[3 + len] != '}')
+            continue;
+        *out = stpcpy(stpcpy(*out, is_in_set ? "[:" : "[[:"), text[1] == 'P' ? "^" : "");
+        for (size_t k = 0; k < len; k++)
+            *(*out)++ = (char)(names[i][k] | 0x20);
+        *out = stpcpy(*out, is_in_set ? ":]" : ":]]");
+        return len + 4;
+    }
+    return 0;
+}
+
 /* Returns false for Java's intersections and unions of sets, which PCRE2 takes for plain characters. */
 static bool respell(const char *text, char *out)
 {
     enum { COUNT = sizeof spellings / sizeof *spellings };
     bool is_in_set = false;
     while (*text != '\0') {
-        size_t i = 0;
+        size_t i = 0, len = respell_class(text, is_in_set, &out);
+        if (len == 0 && text[0] == '\\' && text[1] != '\0' && strchr("dDsSwW", text[1]) != NULL) {
+            *out++ = text[len++];
+            *out++ = text[len++];
+        }
+        text += len;
+        if (len > 0 && is_in_set && *text == '-')
+            *out++ = '\\'; /* Java takes it for itself after a class, as in [\w-.] */
+        if (len > 0)
+            continue;
         while (i < COUNT && (is_in_set || strncmp(text, spellings[i].gnu, 2) != 0))
             i++;
         if (i < COUNT) {
@@ -203,6 +233,14 @@ int krc_pattern_match(krc_pattern *p, const char *name, krc_error *error)
         error, KRC_E_INVALID,
         "cannot tell whether the regular expression \"%s\" matches %s (%s): simplify it", p->text,
         name, reason_of(failure).text);
+}
+
+bool krc_pattern_without(const krc_pattern *p, const char *name, char *text, size_t size)
+{
+    bool is_anchored = strchr(p->text, '|') == NULL;
+    int len = snprintf(text, size, is_anchored ? "^(?!\\Q%s\\E$)%s" : "^(?!\\Q%s\\E$).*?(?:%s)",
+                       name, p->text + is_anchored);
+    return strlen(p->text) < sizeof p->text - 1 && (size_t)len < size;
 }
 
 int krc_topic_matches(const char *pattern, const char *topic, krc_error *error)

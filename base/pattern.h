@@ -19,4 +19,8 @@ void krc_pattern_free(krc_pattern *pattern);
  * match has hit a limit.  Only one thread at a time may use a pattern. */
 int krc_pattern_match(krc_pattern *pattern, const char *name, krc_error *error) KRC_MUST_USE;
 
+/* Writes a pattern that matches the same names, except for one.  `pattern` begins with ^.  Returns false if
+ * it is too long. */
+bool krc_pattern_without(const krc_pattern *pattern, const char *name, char *text, size_t size);
+
 #endif

@@ -6,27 +6,6 @@
 #include "base/shell.h"
 #include "kafka/cluster/cluster.h"
 
-/* Writes a pattern that lists the other topics.  Returns false if there are none, or too many. */
-static bool write_other_topics(const struct krc_metadata *metadata, krc_pattern *pattern,
-                               char *text, size_t size)
-{
-    size_t len = 0;
-    for (size_t i = 0; i < metadata->count; i++) {
-        const struct krc_topic *topic = metadata->list[i];
-        if (krc_is_absent(topic, -1) || krc_pattern_match(pattern, topic->name, NULL) <= 0)
-            continue;
-        for (const char *c = topic->name; *c != '\0'; c++) {
-            const char *before = c > topic->name ? "" : len > 0 ? "|" : "^(";
-            len +=
-                (size_t)snprintf(text + len, size - len, *c == '.' ? "%s[%c]" : "%s%c", before, *c);
-            if (len + sizeof ")$" > size)
-                return false;
-        }
-    }
-    snprintf(text + len, size - len, ")$");
-    return len > 0;
-}
-
 int krc_doubt_former_topic(struct krc_ending *end, const char *name, krc_pattern *pattern,
                            krc_error *error)
 {
@@ -40,7 +19,7 @@ int krc_doubt_former_topic(struct krc_ending *end, const char *name, krc_pattern
         return matches;
     if ((topic = krc_topic_want(metadata, name)) == NULL)
         return krc_fail_nomem(error, strlen(name));
-    bool has_example = write_other_topics(metadata, pattern, others, sizeof others);
+    bool has_example = krc_pattern_without(pattern, name, others, sizeof others);
     snprintf(text, sizeof text,
              "an earlier run has read this topic, but the cluster now denies it: grant Read on it; "
              "if it has been deleted, use a pattern that does not match it%s%s",

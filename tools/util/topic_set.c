@@ -8,7 +8,10 @@
 #include "base/bytes.h"
 #include "base/names.h"
 #include "base/pattern.h"
+#include "base/shell.h"
+#include "base/strbuf.h"
 #include "base/vec.h"
+#include "util/cleanup.h"
 
 /* Topics of the same name form a chain, and so do all regular expressions, under this name. */
 static const char pattern_chain[] = "^";
@@ -64,6 +67,25 @@ const char *krc_topic_set_limit(struct krc_topic_set *set, const char *list)
     return is_partition_list(list) ? NULL : "use 0 or 0,3 or 0-7";
 }
 
+/* The advice matches whole names, as Java does.  A * after a letter is taken for a shell's wildcard. */
+static const char *advise_pattern(struct krc_topic_set *set, const char *text)
+{
+    KRC_AUTO(krc_strbuf_free) struct krc_strbuf pattern = {};
+    krc_build(&pattern, "^(?:");
+    for (const char *c = text; *c != '\0'; c++) {
+        bool repeats =
+            c > text && (strchr(".])", c[-1]) != NULL || (c > text + 1 && c[-2] == '\\'));
+        krc_build(&pattern, *c == '*' && !repeats ? ".%c" : "%c", *c);
+    }
+    krc_build(&pattern, ")$");
+    if (krc_strbuf_check(&pattern, NULL) < 0)
+        return "out of memory";
+    snprintf(set->why, sizeof set->why,
+             "not a valid topic name: as a regular expression, write %.300s",
+             KRC_SHELL(NULL, krc_built(&pattern)));
+    return set->why;
+}
+
 static const char *parse_entry(struct krc_topic_set *set, struct krc_topic_entry *topic,
                                const char *text)
 {
@@ -85,7 +107,7 @@ static const char *parse_entry(struct krc_topic_set *set, struct krc_topic_entry
     if (!is_regex && strchr(topic->name, ',') != NULL)
         return "repeat -t for each topic";
     if (!is_regex && strpbrk(topic->name, "*|[]()+?$\\") != NULL)
-        return "not a valid topic name: a regular expression needs a leading ^";
+        return advise_pattern(set, topic->name);
     if (!is_regex && !krc_is_topic_name(topic->name, len))
         return "not a valid topic name: use 1 to 249 letters, digits, '.', '_' and '-', but not "
                "\".\" or \"..\"";

@@ -95,7 +95,7 @@ class Deletions:
         stored = {topic for (topic, _), row in rows.items() if not row.token.startswith(RECORDED)}
         readable = {topic for topic, _ in self._consumer.assignment()}
         if unread := matching(stored - readable, self._source.names):
-            self._ending.note_denied(self._source.find_denied(unread), readable)
+            self._ending.note_denied(self._source.find_denied(unread), self._source.names)
 
     def _of_this_cluster(self, rows: dict[Place, Row]) -> dict[Place, Row]:
         """A service may wait in a new cluster for a restore.  Any topic shows where it is."""

@@ -8,12 +8,11 @@ from ._retries import NAMES_MAX
 from ._tables import Loss
 
 
-def pattern_of(topics: Iterable[str]) -> str:
-    return "^(" + "|".join(topic.replace(".", "[.]") for topic in sorted(topics)) + ")$"
-
-
-def denial(topic: str, readable: Collection[str]) -> str:
-    cure = f'subscribe to "{pattern_of(readable)}" instead' if readable else "change the pattern"
+def denial(topic: str, names: Iterable[str]) -> str:
+    """The advised pattern still matches the topics that are created later."""
+    pattern = next(name for name in names if matching([topic], [name]))
+    rest = f".*?(?:{pattern})" if "|" in pattern else pattern[1:]
+    cure = f'subscribe to "^(?!{topic.replace(".", "[.]")}$){rest}" instead of "{pattern}"'
     return (
         f'the topic "{topic}" was not read, because the cluster now denies it: grant Read on it. '
         f"Kafka also denies a deleted topic whose ACLs are gone; in that case, {cure}"
@@ -50,11 +49,11 @@ class Ending:
         if self.has_end:
             self._losses += losses
 
-    def note_denied(self, denied: Collection[str], readable: Collection[str]) -> None:
+    def note_denied(self, denied: Collection[str], names: Iterable[str]) -> None:
         if denied and self._failure is None:
             first, *others = sorted(denied)
             more = f". It also denies {', '.join(others)}" if others else ""
-            self._failure = errors.IncompleteError(denial(first, readable) + more)
+            self._failure = errors.IncompleteError(denial(first, names) + more)
             self._failure.topic, self._failure.kind = first, Kind.END_INCOMPLETE
 
     def check(self) -> None:

@@ -136,6 +136,32 @@ START_TEST(patterns_of_java)
 }
 END_TEST
 
+START_TEST(classes_of_java)
+{
+    ck_assert(matches("^[\\w-.]+$", "a-b.c") && !matches("^[\\w-.]+$", "a,b"));
+    ck_assert(matches("^\\p{Alnum}+-\\P{Digit}$", "a1-x") && !matches("^\\P{Digit}", "1"));
+    ck_assert(matches("^[\\p{Lower}-.\\p{XDigit}]+$", "z-.F") && !matches("^[\\p{Lower}-.]", "G"));
+    ck_assert(matches("^\\p{L}\\\\w-[\\d-]$", "a\\w--"));
+}
+END_TEST
+
+START_TEST(a_pattern_without_a_name_keeps_all_other_matches)
+{
+    static const char *const texts[] = {"^a", "^a.*b$", "^x|b", "^(?:a.b|axb)$"};
+    static const char *const names[] = {"a.b", "axb", "a.b2", "b", "xb", "cb", "c"};
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
+        krc_pattern *p;
+        char without[100];
+        ck_assert_int_eq(krc_pattern_new(&p, texts[i], &error), KRC_OK);
+        ck_assert(krc_pattern_without(p, names[0], without, sizeof without));
+        for (size_t k = 0; k < sizeof names / sizeof *names; k++)
+            ck_assert_int_eq(matches(without, names[k]), k > 0 && matches(texts[i], names[k]));
+        ck_assert(!krc_pattern_without(p, names[0], without, 10));
+        krc_pattern_free(p);
+    }
+}
+END_TEST
+
 START_TEST(nested_sets_of_java_are_refused)
 {
     refuse("^[a-z&&[^b]]", "nested sets");
@@ -231,6 +257,8 @@ int main(void)
         typical_patterns,
         extensions,
         patterns_of_java,
+        classes_of_java,
+        a_pattern_without_a_name_keeps_all_other_matches,
         nested_sets_of_java_are_refused,
         nested_repetitions,
         many_branches,

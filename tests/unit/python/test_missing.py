@@ -378,9 +378,10 @@ def test_a_denied_topic_of_a_pattern_fails_a_job_and_is_no_loss(service, monkeyp
     with pytest.raises(IncompleteError, match='"t2" was not read') as raised:
         service.run("^t")
     assert service.counts() == [52, 0]
+    add_topic(service.cluster, "t4")
     service.cluster.tell("produce t.3 0 0 0 k v")
     service.run(re.search(r'subscribe to "(.*?)"', str(raised.value))[1])
-    assert service.counts() == [53, 0]
+    assert service.counts() == [54, 0]
 
 
 def test_a_deleted_topic_of_a_pattern_fails_no_job(service, monkeypatch):

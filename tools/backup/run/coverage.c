@@ -90,6 +90,20 @@ static const char *find_idle_exclusion(struct krc_coverage *c, const krc *handle
     return NULL;
 }
 
+/* A pattern may match more than its author has meant, and a restore would be too late to notice. */
+static int name_if_excluded(struct krc_coverage *c, const struct krc_partition *p,
+                            struct krc_covered_partitions *found, krc_error *error)
+{
+    enum { NAMED_BYTES = 600 };
+    pthread_mutex_lock(&c->mutex);
+    int is_excluded = krc_topic_set_reads(&c->included, p, c->skips_internal, error);
+    pthread_mutex_unlock(&c->mutex);
+    found->excluded_count += is_excluded == 1;
+    if (is_excluded == 1 && found->excluded.buffer.len < NAMED_BYTES)
+        krc_build(&found->excluded, "%s%s", found->named_count++ > 0 ? ", " : "", p->topic);
+    return is_excluded < 0 ? is_excluded : krc_strbuf_check(&found->excluded, error);
+}
+
 int krc_coverage_list(struct krc_coverage *c, const krc_config *config,
                       struct krc_covered_partitions *found, krc_error *error)
 {
@@ -101,6 +115,8 @@ int krc_coverage_list(struct krc_coverage *c, const krc_config *config,
         KRC_TRY(is_covered);
         if (is_covered)
             KRC_TRY(add_covered(found, &p, error));
+        else if (p.partition == 0)
+            KRC_TRY(name_if_excluded(c, &p, found, error));
     }
     snprintf(found->cluster_id, sizeof found->cluster_id, "%s", krc_cluster_name(handle));
     found->idle_exclusion = find_idle_exclusion(c, handle);
@@ -111,6 +127,7 @@ void krc_covered_free(struct krc_covered_partitions *found)
 {
     free(found->list);
     free(found->ids);
+    krc_strbuf_free(&found->excluded);
     krc_partition_map_free(&found->by_name);
     krc_arena_free(&found->names);
     *found = (struct krc_covered_partitions){0};
@@ -132,6 +149,11 @@ int krc_coverage_check(struct krc_coverage *c, const struct krc_covered_partitio
                        bool may_come, krc_findings *findings, krc_error *error)
 {
     int rc = KRC_OK;
+    if (found->excluded_count > 0)
+        krc_tell(findings, KRC_FOUND_NOTE, KRC_NOWHERE, "%s leaves out %zu topic%s: %s%s",
+                 c->exclude_label, found->excluded_count, found->excluded_count == 1 ? "" : "s",
+                 krc_built(&found->excluded),
+                 found->named_count < found->excluded_count ? ", and others" : "");
     if (found->idle_exclusion != NULL) /* no warning: the topic may be hidden, or still to come */
         krc_tell(findings, KRC_FOUND_NOTE, KRC_NOWHERE,
                  "%s %s matches no topic that the cluster shows", c->exclude_label,

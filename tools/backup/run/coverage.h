@@ -7,6 +7,7 @@
 #include <pthread.h>
 
 #include "admin/options.h"
+#include "base/strbuf.h"
 #include "util/topic_set.h"
 #include "base/findings/findings.h"
 #include "base/partition_map.h"
@@ -41,6 +42,8 @@ struct krc_covered_partitions {
     char cluster_id[64]; /* "": unknown */
     /* The first exclusion that matches no topic of the cluster; NULL: none. */
     const char *idle_exclusion;
+    struct krc_strbuf excluded; /* the names of the first `named_count` topics that are excluded */
+    size_t excluded_count, named_count;
 };
 
 /* Lists the cluster's covered partitions.  Free the list after an error, too. */

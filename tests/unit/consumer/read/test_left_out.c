@@ -159,7 +159,7 @@ START_TEST(a_pattern_fails_without_a_stored_topic_that_is_denied)
         open_consumer();
         OK(krc_subscribe(handle, "^[tu]", KRC_STORED, end_for(way), &error));
         if (run == 1 && is_denied)
-            expect_incomplete(way, 0, "such as '^(u|u[.]2)$'");
+            expect_incomplete(way, 0, "such as '^(?!\\Qt\\E$)[tu]'");
         else
             expect_success(way, run == 0 ? 8 : 0);
         ck_assert(handle->client->cluster.metadata.all_wanted);
