@@ -3,6 +3,7 @@
 import json
 import zlib
 
+import logs
 import pytest
 from scene import Scene, krc
 
@@ -76,3 +77,14 @@ def test_status_notes_pruned_records_while_the_cluster_has_them(s: Scene) -> Non
     s.produce_everywhere()
     s.back_up()
     assert not said()
+
+
+def test_verify_advises_truncating_only_a_file_that_this_restores(tmp_path):
+    log, out = logs.write_log(tmp_path / "log", [logs.Record(b"x")]), tmp_path / "out"
+    krc("replay", "-d", log, "--to", out, "--format", "parquet")
+    (file,) = out.glob("*.parquet")
+    original = file.read_bytes()
+    file.write_bytes(original + b"more")
+    assert f"truncate the file to {len(original)} bytes" in krc("verify", out, status=1).stdout
+    file.write_bytes(original[:4] + b"more" + original[4:])
+    assert "truncate" not in krc("verify", out, status=1).stdout

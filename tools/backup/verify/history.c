@@ -5,6 +5,7 @@
 
 #include "archive/commit.h"
 #include "archive/left_out.h"
+#include "archive/proof.h"
 #include "archive/reading/segments.h"
 #include "archive/source/archive_source.h"
 #include "backup/points/origin.h"
@@ -221,13 +222,23 @@ static int check_length(struct proving *v, const struct krc_manifest_file *file)
     long long extra = file->size - file->row.bytes - (int64_t)v->scratch.len;
     if (extra <= 0)
         return KRC_OK;
-    if (file->row.is_finished || file->manifest->origin == KRC_FROM_JOURNAL)
+    if (!file->row.is_finished && file->manifest->origin != KRC_FROM_JOURNAL)
+        return FINDING(v, WARNING, krc_spot_of_file(file),
+                       "%s ends with %lld bytes that are not committed yet", file->path, extra);
+    int has_original = file->row.checksum.is_known
+                           ? krc_has_checksum(file->storage, file->name, file->row.bytes,
+                                              file->row.checksum, v->error)
+                           : 0;
+    KRC_TRY(has_original);
+    if (has_original)
         return FINDING(v, FILE_DAMAGED, krc_spot_of_file(file),
                        "%s has %lld bytes too many: run krc repair on a backup, or truncate the "
                        "file to %lld bytes",
                        file->path, extra, (long long)file->size - extra);
-    return FINDING(v, WARNING, krc_spot_of_file(file),
-                   "%s ends with %lld bytes that are not committed yet", file->path, extra);
+    return FINDING(v, FILE_DAMAGED, krc_spot_of_file(file),
+                   "%s has %lld bytes too many, and another program may have rewritten it: run krc "
+                   "repair on a backup, or replace the file with the original",
+                   file->path, extra);
 }
 
 static int check_columns(struct proving *v, const struct krc_manifest_file *file)
