@@ -118,7 +118,7 @@ static void print_titles(const struct cmd_table *table, FILE *out)
 
 static void print_kept(const struct cmd_table *table, FILE *out)
 {
-    if (cmd_table_print_fitted(table, out))
+    if (!table->is_imported && cmd_table_print_fitted(table, out))
         return;
     print_titles(table, out);
     const char *cell = table->cells;

@@ -27,6 +27,7 @@ struct cmd_table {
     enum { CMD_TABLE_KEEPS, CMD_TABLE_MEASURES, CMD_TABLE_STREAMS } mode;
     FILE *out;             /* only for CMD_TABLE_STREAMS */
     bool keeps_rows_whole; /* a terminal that is too narrow gets a paragraph for each row */
+    bool is_imported;      /* krc may have to read it again, so a terminal never changes its form */
     bool failed;           /* out of memory */
 };
 

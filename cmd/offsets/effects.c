@@ -48,8 +48,7 @@ static void explain_undo(const struct offsets_effects *e)
                    e->created == 1 ? "offset is" : "offsets are");
 }
 
-/* An import commits without --execute, and its table looks like that of a dry run. */
-static void report_import(const struct offsets_effects *e)
+static void report_commit(const struct offsets_effects *e)
 {
     if (e->moved > 0)
         cmd_remark("committed %zu offset%s: consumers skip up to %" PRId64
@@ -68,22 +67,14 @@ static bool is_meant_to_skip(const struct offsets_options *options, const struct
            (options->target == TO_OFFSET && e->committed == 1);
 }
 
-static void report_reset(const struct offsets_options *options, const struct offsets_effects *e)
-{
-    if (e->skipped == 0 || is_meant_to_skip(options, e))
-        return;
-    cmd_say("consumers %s up to %" PRId64
-            " unread record%s; --rewind-only leaves alone each partition "
-            "that would move forward",
-            options->execute ? "skip" : "would skip", e->skipped, PLURAL(e->skipped));
-    if (options->execute)
-        explain_undo(e);
-}
-
 void offsets_report_effects(const struct offsets_options *options, const struct offsets_effects *e)
 {
-    if (options->target != TO_NOTHING)
-        report_reset(options, e);
-    else if (!options->dry_run)
-        report_import(e);
+    bool is_reset = options->target != TO_NOTHING;
+    if (is_reset && e->skipped > 0 && !is_meant_to_skip(options, e))
+        cmd_say("consumers %s up to %" PRId64
+                " unread record%s; --rewind-only leaves alone each partition "
+                "that would move forward",
+                options->execute ? "skip" : "would skip", e->skipped, PLURAL(e->skipped));
+    if (is_reset ? options->execute : !options->dry_run)
+        report_commit(e);
 }

@@ -54,6 +54,7 @@ static void begin_table(struct cmd_table *table)
                                                 {"CURRENT-OFFSET", false},
                                                 {"NEW-OFFSET", false}};
     cmd_table_init(table, columns, sizeof columns / sizeof *columns);
+    table->is_imported = true;
 }
 
 static void add_row(struct cmd_table *table, const char *group, const char *topic,

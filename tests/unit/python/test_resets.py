@@ -178,3 +178,18 @@ def test_names_stay_text_in_a_spreadsheet(separator, quoting):
 def test_an_apostrophe_without_that_header_is_part_of_the_name():
     text = '"\'=1+1",t,0,5\n"=1+1",t,0,6\n\n'
     assert krc.Offsets.from_text(text).to_dict() == {"'=1+1": {("t", 0): 5}, "=1+1": {("t", 0): 6}}
+
+
+def test_the_table_of_a_narrow_terminal_undoes_a_reset(brokers, group):
+    topic = "orders.of.the.european.shops.version.2"
+    brokers.tell("create", topic, 2)
+    for partition in range(2):
+        brokers.tell("produce", topic, partition, 0, TIME, *["k v"] * 10)
+    logs.krc("offsets", "import", *group, input=f"{topic},0,1\n{topic},1,3\n".encode())
+    before = logs.krc("offsets", "export", *group).stdout
+    reset = "offsets", "reset", *group, "-t", topic, "--to-latest", "--execute"
+    shown = logs.krc_on_terminal(*reset, size=(24, 80)).splitlines()
+    assert any("skip up to 16 records, and read up to 0 again" in line for line in shown)
+    table = [line.rsplit(maxsplit=1)[0] for line in shown if line.startswith(("GROUP ", "g "))]
+    logs.krc("offsets", "import", *group, input="\n".join(table).encode())
+    assert logs.krc("offsets", "export", *group).stdout == before
