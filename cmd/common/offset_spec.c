@@ -194,6 +194,10 @@ void cmd_explain_empty_range(const struct cmd_offset_spec *from,
                  "the range is empty, because --until is exclusive and equals -o; end it at %s",
                  from->kind == CMD_OFFSET ? "the next offset"
                                           : "a later time, such as the next day");
+    if (until->kind == CMD_OFFSET && cmd_is_likely_ms(until->number))
+        CMD_FIND(NOTE, KRC_NOWHERE,
+                 "--until %" PRId64 " is an offset; for a time, use --until @%" PRId64,
+                 until->number, until->number);
 }
 
 struct krc_replay_range cmd_range_of(const struct cmd_offset_spec *from,

@@ -44,7 +44,7 @@ bool cmd_parse_time(const char *text, struct cmd_offset_spec *time);
  */
 int cmd_check_time_unit(const char *typed, const struct cmd_offset_spec *time);
 
-/* Prints a hint if the range is empty because it ends where it starts. */
+/* Prints a hint if the range ends where it starts, or at an offset that looks like a time. */
 void cmd_explain_empty_range(const struct cmd_offset_spec *from,
                              const struct cmd_offset_spec *until);
 

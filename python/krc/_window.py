@@ -13,6 +13,7 @@ from ._native import lib
 from ._types import EARLIEST, LATEST, STORED, until_time
 
 FUTURE_SECONDS = 10  # an earlier end is waited for in silence
+LIKELY_TIMES = range(10**12, 4 * 10**12)  # in milliseconds, the years 2001 to 2096
 NAMED_STARTS = {
     STORED: _native.START_DEFAULT,
     EARLIEST: _native.START_EARLIEST,
@@ -41,6 +42,12 @@ def announce_future(config: Config, until: int) -> None:
             "until is in the future, so reading waits for new records for %d more seconds; to stop "
             "at the present end, leave it out",
             seconds,
+        )
+    elif until in LIKELY_TIMES and config.has("bootstrap.servers"):
+        log.warning(
+            "until=%d is an offset, so reading waits until each partition has that many records; "
+            "for a time, pass a datetime",
+            until,
         )
 
 

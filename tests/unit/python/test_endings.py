@@ -197,6 +197,8 @@ def test_a_future_end_is_announced(brokers, caplog):
     assert caplog.messages == []
     krc.read(properties, "t", until=datetime.now() + timedelta(days=1))
     assert ["is in the future" in message for message in caplog.messages] == [True]
+    krc.read(properties, "t", until=1_790_000_000_000)
+    assert "for a time, pass a datetime" in caplog.messages[1]
 
 
 def test_the_search_for_a_tail_leaves_a_gap_its_warning():
