@@ -220,6 +220,7 @@ static const struct cmd_note backup_notes[] = {
 const struct cmd_command cmd_backup = {
     .name = "backup",
     .summary = "save topics, groups and settings, with a restore point",
+    .task = "Back up, check and restore",
     .usage = "-b HOST:PORT --to DIR|s3://BUCKET/PREFIX [--keep DURATION] [flags]",
     .text = "Save the committed records of a cluster, the settings of its topics, and the offsets "
             "of its groups. Each run adds the new records and a restore point, which is a "

@@ -376,6 +376,7 @@ static const struct cmd_note notes[] = {
 const struct cmd_command cmd_compare = {
     .name = "compare",
     .summary = "compare topics with their copies, record by record",
+    .task = "Move topics and consumer groups",
     .usage = "SOURCE TARGET [-t TOPIC] [flags]",
     .text = "Compare the committed records of each partition with its copy, by order, key, value, "
             "headers and timestamp. Offsets, batching and compression may differ. Each side "

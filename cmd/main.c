@@ -40,7 +40,7 @@ static int help(int argc, char **argv)
 {
     int words;
     if (argc < 3)
-        return cmd_help(NULL);
+        return cmd_overview(strcmp(argv[1], "help") == 0);
     const struct cmd_command *command = cmd_choose(argc - 1, argv + 1, &words);
     if (command == NULL && argc == 3 && cmd_means_finding(argv[2]))
         return cmd_help_finding(argv[2]);

@@ -147,7 +147,7 @@ const struct cmd_command cmd_points = {
             "krc restore --point restores a point. GONE-TOPICS were deleted or recreated since the "
             "previous point. -t NAME lists only the points that cover this topic.\n",
     .common = "-t|-J",
-    .examples = "  krc points archive",
+    .examples = "  krc points s3://backups/kafka",
     .sections = sections,
     .notes = notes,
     .operand = offsetof(struct points, archive),

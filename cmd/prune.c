@@ -258,7 +258,7 @@ const struct cmd_command cmd_prune = {
             "groups have "
             "read.\n",
     .common = "--keep|--before|--execute|-t|-b",
-    .examples = "  krc prune backup --keep 30d\n"
+    .examples = "  krc prune s3://backups/kafka --keep 30d\n"
                 "  krc prune archive --before @-90d --execute",
     .sections = sections,
     .notes = notes,

@@ -251,6 +251,7 @@ static const struct cmd_section sections[] = {
 const struct cmd_command cmd_read = {
     .name = "read",
     .summary = "print the records of topics",
+    .task = "Read records, or copy them to files",
     .usage = "-b HOST:PORT -t TOPIC [flags]\n"
              "-d DIR [-t TOPIC] [flags]",
     .text = "Print records: by default the value and a newline. krc waits for new records from a "

@@ -300,6 +300,7 @@ static const struct cmd_section sections[] = {
 const struct cmd_command cmd_topics = {
     .name = "topics",
     .summary = "list partitions with leaders, replicas and offsets",
+    .task = "See what a cluster is doing",
     .usage = "-b HOST:PORT|-d DIR [-t TOPIC] [flags]",
     .text =
         "List partitions: leader, preferred leader, replicas, in-sync replicas, eligible leader "

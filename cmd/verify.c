@@ -407,7 +407,7 @@ const struct cmd_command cmd_verify = {
         "groups. The exit status is 1 if a file is damaged, and 3 if something is missing.\n",
     .common = "-d|-t|--batches|--records|-J",
     .examples = "  krc verify -d /var/lib/kafka\n"
-                "  krc verify -d s3://lake/backup\n"
+                "  krc verify -d s3://backups/kafka\n"
                 "  krc verify -d /var/lib/kafka/orders-0 --batches\n"
                 "  krc verify -d /var/lib/kafka -t __consumer_offsets --records",
     .sections = sections,

@@ -4,7 +4,7 @@
 # The scenarios with real brokers that neither .ci/run nor another target names.
 SLOW_SCENARIOS := years frameworks disasters standby restore-kills stress cluster elections \
                   truncations tiered stalls groups restore restore-policy changing gaps lookups metrics \
-                  refused secure kerberos pool advice views offsets decode segments takeover
+                  refused secure kerberos pool advice help-examples views offsets decode segments takeover
 
 # Each part is quoted, because it may have arguments.  The longest ones come first.
 UNSAMPLED := 'check-s3 ONLY=-mone_broker' 'check-s3 ONLY=-mthree_brokers' check-mirror \

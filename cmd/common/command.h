@@ -18,6 +18,8 @@ struct cmd_command {
     /* The command's name.  The name of an action has two words, such as "offsets reset". */
     const char *name;
     const char *summary; /* in one line, as a verb phrase */
+    /* In krc --help, this command begins a group with this title; otherwise NULL. */
+    const char *task;
     /* The arguments in the usage text, with one line for each way to call the command. */
     const char *usage;
     /* The description of the command, which is word-wrapped like a cmd_note. */

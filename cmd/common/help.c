@@ -130,16 +130,33 @@ static void print_terms(void)
         print_meaning(printf("  %s", terms[i].term), terms[i].meaning);
 }
 
+/* Each group of commands ends with the first example of its first command. */
+int cmd_overview(bool has_terms)
+{
+    const char *example = NULL;
+    puts("krc reads Apache Kafka topics exactly as committed.");
+    for (const struct cmd_command *c = cmd_next_action(NULL, NULL), *next; c != NULL; c = next) {
+        if (c->task != NULL) {
+            printf("\n%s:\n", c->task);
+            example = c->examples + strspn(c->examples, " ");
+        }
+        print_meaning(printf("  krc %s", c->name), c->summary);
+        next = cmd_next_action(NULL, c);
+        if (example != NULL && (next == NULL || next->task != NULL))
+            printf("  $ %.*s\n", (int)strcspn(example, "\n"), example);
+    }
+    puts("\nkrc COMMAND -h shows the common flags, and krc COMMAND --help shows all flags.");
+    if (has_terms) {
+        puts("krc help findings lists what krc can report, and krc help FINDING explains one.");
+        print_terms();
+    } else {
+        puts("krc help also explains the terms in tables and messages.");
+    }
+    return cmd_flush_answer();
+}
+
 int cmd_help(const struct cmd_command *self)
 {
-    if (self == NULL) {
-        puts("krc reads Apache Kafka topics exactly as committed.");
-        print_actions(NULL);
-        puts("\nkrc COMMAND -h shows the common flags, and krc COMMAND --help shows all flags.\n"
-             "krc help findings lists what krc can report, and krc help FINDING explains one.");
-        print_terms();
-        return cmd_flush_answer();
-    }
     print_usage(self);
     puts("");
     print_wrapped(self->text);

@@ -6,8 +6,11 @@
 
 #include "cmd/common/command.h"
 
-/* Prints the help of a command, or of krc for NULL.  Returns CMD_ANSWERED or CMD_FAILED. */
+/* Prints the help of a command.  Returns CMD_ANSWERED or CMD_FAILED. */
 int cmd_help(const struct cmd_command *self);
+
+/* Prints all commands, grouped by their task.  Returns as cmd_help does. */
+int cmd_overview(bool has_terms);
 
 /* Prints the short help of -h: the usage, the common flags and the examples.  Returns as
  * cmd_help does. */

@@ -368,6 +368,8 @@ const struct cmd_command cmd_offsets_migrate = {
     .common = "-b|-g|--all-groups|--to-bootstrap-server|--topic-prefix|--report|--execute|--undo|-"
               "F|--to-command-config",
     .examples = "  krc offsets migrate -g billing -b old:9092 --to-bootstrap-server new:9092\n"
+                "  krc offsets migrate -g billing -b old:9092 --to-bootstrap-server new:9092 \\\n"
+                "      --execute -J > moved.jsonl\n"
                 "  krc offsets migrate --undo moved.jsonl --to-bootstrap-server new:9092",
     .sections = sections,
     .notes = notes,

@@ -255,7 +255,7 @@ const struct offsets_action cmd_offsets_list = {
                         " " MARKS "\n",
                 .common = "-b|-d|--store|-g|-t|-J|-F",
                 .examples = "  krc offsets list -b localhost:9092 -g billing\n"
-                            "  krc offsets list --store krc.db -b localhost:9092",
+                            "  krc offsets list --store archive/krc.db -b localhost:9092",
                 .sections = list_sections,
                 RUN},
     .act = offsets_list,
@@ -399,7 +399,8 @@ const struct offsets_action cmd_offsets_reset = {
                    "shift-by|--rewind-only|--execute|-F",
          .examples =
              "  krc offsets reset -b localhost:9092 -g billing --to-datetime -2h --rewind-only\n"
-             "  krc offsets reset --store krc.db -t orders:0 --to-offset 42 --execute",
+             "  krc offsets reset --store krc.db -g billing -t orders:0 --to-offset 42 \\\n"
+             "      --execute",
          .sections = reset_sections,
          RUN},
     .act = offsets_reset,

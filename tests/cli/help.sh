@@ -7,12 +7,14 @@ me=tests/cli/help.sh
 # ---- --help, krc help, krc COMMAND --help
 run 0 --help
 commands=$(sed -n 's/^  krc \([a-z]*\) .*/\1/p' "$dir/out")
-same 'commands' 'read replay backup status files points prune repair restore verify compare topics txns watch report offsets' "$(echo $commands)"
+same 'commands' 'read replay backup status files points prune repair restore verify topics txns watch report compare offsets' "$(echo $commands)"
 cp "$dir/out" "$dir/whole"
-for all in help -h; do
-    run 0 $all
-    same "$all" '' "$(cmp "$dir/whole" "$dir/out")"
-done
+same 'groups, each with an example' '4 4' "$(grep -c '^[A-Z].*:$' "$dir/out") $(grep -c '^  \$ krc ' "$dir/out")"
+same 'width of --help' '' "$(awk 'length > 80' "$dir/out")"
+run 0 -h
+same '-h' '' "$(cmp "$dir/whole" "$dir/out")"
+run 0 help
+same 'only krc help has the terms' '0 1' "$(grep -c '^  history' "$dir/whole") $(grep -c '^  history' "$dir/out")"
 for command in offsets txns; do
     run 0 help $command
     actions="$actions $(sed -n "s/^  krc $command \([a-z]*\)  .*/$command-\1/p" "$dir/out")"
@@ -48,7 +50,7 @@ while IFS='|' read -r typed message; do
     expect 2 '' "krc: $message$more" $typed
 done <<'END'
 raed|unknown command "raed"; did you mean "read"?
-consume|unknown command "consume": use one of read, replay, backup, status, files, points, prune, repair, restore, verify, compare, topics, txns, watch, report, offsets
+consume|unknown command "consume": use one of read, replay, backup, status, files, points, prune, repair, restore, verify, topics, txns, watch, report, compare, offsets
 help topic|unknown command "topic"; did you mean "topics"?
 -b x:1 -t y|no command before -b: use krc read -b ...
 -L -b x:1|unknown flag -L: krc topics lists topics; krc offsets groups lists groups
@@ -73,7 +75,8 @@ read —topic orders|read: "—topic" begins with a typographic dash: type - or 
 read -b -t orders|read: -b needs a value, not the flag -t
 topics /var/lib/kafka|topics: unexpected argument "/var/lib/kafka"; did you mean -d /var/lib/kafka?
 read -b x/y:1 -t y|bootstrap.servers: invalid entry "x/y:1": use HOST:PORT
-read -b x:1 -t ord.*|-t "ord.*": not a valid topic name: a regular expression needs a leading ^
+read -b x:1 -t ord.*|-t "ord.*": not a valid topic name: as a regular expression, write '^(?:ord.*)$'
+read -b x:1 -t *ord\w*s*|-t "*ord\w*s*": not a valid topic name: as a regular expression, write '^(?:.*ord\w*s.*)$'
 read -b x:1 -t a,b|-t "a,b": repeat -t for each topic
 --Version|unknown flag --Version
 help offsets rest|offsets: unknown action "rest"; did you mean "reset"?

@@ -20,6 +20,7 @@ from drill import check_drill
 from elections import check_elections
 from gaps import check_gaps
 from groups import check_groups
+from help_examples import check_help_examples
 from kerberos import check_kerberos
 from ledger.scenario import check_ledger
 from logins import check_logins
@@ -95,6 +96,7 @@ SCENARIOS = {
     "reading": check_reading,
     "daemon": check_daemon,
     "advice": check_advice,
+    "help-examples": check_help_examples,
     "confluent": check_confluent,
     "txns": check_txns,
     "views": check_views,
