@@ -6,7 +6,7 @@
 
 #include "base/vec.h"
 
-struct krc_route {
+struct krc_waypoint_list {
     struct krc_waypoint *list;
     size_t count;
 };
@@ -16,19 +16,20 @@ static int32_t version_of(const struct krc_manifest_file *file)
     return (int32_t)(file->row.checksum.value & INT32_MAX);
 }
 
-static struct krc_route *find_route(const struct krc_waypoints *w,
-                                    const struct krc_manifest_file *file)
+static struct krc_waypoint_list *find_route(const struct krc_waypoints *w,
+                                            const struct krc_manifest_file *file)
 {
     const size_t *index = krc_partition_map_find(&w->by_path, file->path, version_of(file));
     return index != NULL ? &w->routes[*index] : NULL;
 }
 
-static struct krc_route *add_route(struct krc_waypoints *w, const struct krc_manifest_file *file)
+static struct krc_waypoint_list *add_route(struct krc_waypoints *w,
+                                           const struct krc_manifest_file *file)
 {
     if (KRC_GROW(w->routes, w->count, NULL) < 0 ||
         krc_partition_map_add(&w->by_path, file->path, version_of(file), w->count, NULL) < 0)
         return NULL;
-    w->routes[w->count] = (struct krc_route){};
+    w->routes[w->count] = (struct krc_waypoint_list){};
     return &w->routes[w->count++];
 }
 
@@ -38,7 +39,7 @@ void krc_waypoints_add(struct krc_waypoints *w, const struct krc_manifest_file *
     if (!file->row.checksum.is_known || file->size < file->row.bytes)
         return;
     pthread_mutex_lock(&w->mutex);
-    struct krc_route *r = find_route(w, file);
+    struct krc_waypoint_list *r = find_route(w, file);
     r = r != NULL ? r : add_route(w, file);
     if (r != NULL && (r->count == 0 || r->list[r->count - 1].at < waypoint.at) &&
         KRC_GROW(r->list, r->count, NULL) >= 0)
@@ -52,7 +53,7 @@ struct krc_waypoint krc_waypoint_before(struct krc_waypoints *w,
 {
     struct krc_waypoint found = {};
     pthread_mutex_lock(&w->mutex);
-    const struct krc_route *r = find_route(w, file);
+    const struct krc_waypoint_list *r = find_route(w, file);
     if (r != NULL) {
         size_t by_offset = krc_count_up_to(offset, r->list, r->count, sizeof *r->list,
                                            offsetof(struct krc_waypoint, offset));

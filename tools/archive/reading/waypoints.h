@@ -28,7 +28,7 @@ struct krc_waypoint {
 struct krc_waypoints {
     pthread_mutex_t mutex;
     struct krc_partition_map by_path;
-    struct krc_route *routes;
+    struct krc_waypoint_list *routes;
     size_t count;
 };
 
