@@ -10,7 +10,7 @@ $B/generate: $B/generate.o $(BUILD)/tests/support/build.o $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(CHECK_LIBS) $(LIBS)
 $B/wall: $B/wall.o $B/decode.o $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(LIBS) -lssl -lcrypto
-$B/krc_reader $B/krc_records $B/assign: $B/%: $B/%.o $(BUILD)/libkrc.a
+$B/krc_reader $B/krc_records $B/assign $B/replay: $B/%: $B/%.o $(BUILD)/libkrc.a
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(LIBS)
 $B/krc_reader-core: $B/krc_reader.o $(BUILD)/libkrc-core.a
 	$(Q)$(CC) $(ALL_LDFLAGS) $^ -o $@ $(CORE_LIBS)
@@ -52,7 +52,7 @@ $B/krc_reader-before: $B/krc_reader.o
 
 # Each target bench-NAME prints its results.  RESULTS.md has those of the jobs that users compare, which
 # are listed here; such a target appends its sections to BENCH_APPEND.  The manual cites the others.
-BENCH_PARTS := headlines programs workers size sql bad-records decoding calls habits latency distance tiered connect archives files fields lakes restore backup waiting
+BENCH_PARTS := headlines programs workers size sql bad-records decoding calls habits latency distance tiered connect archives files fields lakes interfaces restore backup waiting
 BENCH_OUT = $(if $(BENCH_APPEND),>>$(BENCH_APPEND))
 BENCH_PYTHON = BUILD=$(BUILD) BROKERS=$(BROKERS) PYTHONPATH=$(BUILD)/python:$(PEERS)/wheel:tests/kafka \
                PYTHONPYCACHEPREFIX=$(abspath $B)/pycache python3 -B
@@ -164,6 +164,11 @@ bench-fields: $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes judges ## --w
 .PHONY: bench-lakes
 bench-lakes: $B/measure $(BUILD)/krc judges ## what --columns, --drop and --partition-by add to Parquet
 	@BUILD=$(BUILD) $(JUDGES)/bin/python -B bench/lakes.py $(BENCH_OUT)
+
+.PHONY: bench-interfaces
+bench-interfaces: $B/measure $B/replay $(BUILD)/krc $(PACKAGE)/_lists.abi3.so judges ## options for fields, in the command, C and Python
+	@BUILD=$(BUILD) PYTHONPATH=$(BUILD)/python PYTHONPYCACHEPREFIX=$(abspath $B)/pycache PYTHONDONTWRITEBYTECODE= \
+	    $(JUDGES)/bin/python bench/interfaces.py $(BENCH_OUT)
 
 .PHONY: bench-unread
 bench-unread: $B/measure $(BUILD)/krc $(BROKERS)/$(NEWEST)/classes judges ## a migration with ten million unread records

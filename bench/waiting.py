@@ -32,7 +32,8 @@ Times are medians of {RUNS} runs. Brokers run on the same processors as krc.
 - A restore writes 60,000 records of 1 KB into one partition with `flush.messages=1`.
 - The threads work on {PARTITIONS} partitions with 1,000,000 records of 200 bytes, and write to
   memory, so that the disk is not the limit.
-- The minute is the last but one of four hours, in one file of 250,000 records. Both readers print each value.
+- The minute is the last but one of four hours, in one file of 250,000 records. Both readers
+  print each value.
 - The flushes are those of a run with one new record in each of 200 partitions.
 - The last rows compare ten times the cost of a small job with the cost of one that is ten times
   as large, so a job that grows linearly has 1 or more.

@@ -52,7 +52,9 @@ def archive(minio, log, tmp_path, monkeypatch):
 
 def window(source, first, last):
     edges = [f"@{TIME + STEP_MS * at}" for at in (first, last)]
-    return krc("read", "-qd", source, "-o", edges[0], "--until", edges[1], "-f", "%o %T %s\n").stdout
+    return krc(
+        "read", "-qd", source, "-o", edges[0], "--until", edges[1], "-f", "%o %T %s\n"
+    ).stdout
 
 
 @each_format
