@@ -171,6 +171,15 @@ def test_json_without_a_schema(topic, type):
     assert "needs a schema" in replay(topic, "parquet", "value.*", to="none", status=2)
 
 
+def test_a_line_keeps_only_the_blanks_inside_strings(tmp_path):
+    value = rb'{ "a b" : [ 1 ,' + b"\r\n\t" + rb'"x \" \\" , { } ] , "c" : { "d" : 1.50 } }'
+    logs = write_log(tmp_path / "logs", [Record(value)])
+    words = "--to", tmp_path / "out", "--decode", "value=json", "--columns", "value.*"
+    krc("replay", "-d", logs, *words)
+    (file,) = (tmp_path / "out").rglob("*.jsonl")
+    assert file.read_bytes() == rb'{"a b":[1,"x \" \\",{}],"c":{"d":1.50}}' + b"\n"
+
+
 @FORMATS
 def test_protobuf_has_its_defaults(topic, format):
     write = topic.protobuf("message R { int64 id = 1; string name = 2; string email = 3; }")

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "output/decode/json_printer.h"
+#include "output/decode/json_tokens.h"
 #include "output/decode/json_values.h"
 
 struct krc_value krc_type_of_unit(const char *unit)
@@ -120,8 +121,8 @@ int krc_field_json(const struct krc_field_value *field, struct krc_buffer *out, 
     if (field->state != KRC_FIELD_HAS_VALUE)
         return krc_buffer_append(out, "null", strlen("null"), error);
     int is_printed = print_by_shape(field, out, error);
-    return is_printed != 0
-               ? is_printed
-               : printer.visitor.visit(&printer.visitor,
-                                       field->shows_stored ? &field->stored : &field->value, error);
+    const struct krc_value *shown = field->shows_stored ? &field->stored : &field->value;
+    return is_printed != 0           ? is_printed
+           : krc_is_container(shown) ? krc_json_compact(out, shown->bytes, error)
+                                     : printer.visitor.visit(&printer.visitor, shown, error);
 }

@@ -102,6 +102,24 @@ struct krc_bytes krc_json_take_value(struct krc_cursor *in)
     return (struct krc_bytes){first, (size_t)(in->p - first)};
 }
 
+int krc_json_compact(struct krc_buffer *out, struct krc_bytes valid, krc_error *error)
+{
+    KRC_TRY(krc_buffer_reserve(out, out->len + valid.len, error));
+    uint8_t *end = out->data + out->len;
+    for (struct krc_cursor in = krc_cursor(valid.data, valid.len); in.p < in.end;) {
+        const uint8_t *first = in.p++;
+        if (*first == '"') {
+            pass_string(&in);
+            memcpy(end, first, (size_t)(in.p - first));
+            end += in.p - first;
+        } else if (*first > ' ') {
+            *end++ = *first;
+        }
+    }
+    out->len = (size_t)(end - out->data);
+    return KRC_OK;
+}
+
 /* ---- Members --------------------------------------------------------------------------------- */
 
 /* If the string at `quote` is the name, and a colon follows, moves the cursor past that colon. */

@@ -87,6 +87,9 @@ static inline bool krc_json_take_simple_integer(struct krc_cursor *in, int64_t *
 /* The text of the next value.  Only its quotes and brackets are looked at. */
 struct krc_bytes krc_json_take_value(struct krc_cursor *in);
 
+/* Appends JSON that has been checked already, without its blanks. */
+int krc_json_compact(struct krc_buffer *out, struct krc_bytes valid, krc_error *error) KRC_MUST_USE;
+
 /*
  * Moves to the value of the current object's next member with this name, which is not empty.  If there
  * is none, it moves past the object's end, and returns false.  Only quotes and braces are looked at.
