@@ -1,30 +1,29 @@
 #!/bin/sh
-# A project fetches the last commit with FetchContent, reads with krc::core, and replays with krc::krc.
+# The project of docs/start/cmake.md fetches the last commit with FetchContent, and reads with
+# krc::core.  A second program in it replays with krc::krc.
 
 me=tests/tooling/install/cmake.sh
 . tests/cli/common
 . tests/tooling/install/common
 
-mkdir "$dir/project"
-git archive -o "$dir/krc.tar" HEAD || exit 1
-cp examples/checksum.c "$dir/project"
-# The command has the project's own flags, and only krc::krc to link with.
-cat >"$dir/project/CMakeLists.txt" <<END
-cmake_minimum_required(VERSION 4.4)
-project(reader C)
-include(FetchContent)
-FetchContent_Declare(krc URL "$dir/krc.tar")
-FetchContent_MakeAvailable(krc)
-add_executable(checksum checksum.c)
-target_link_libraries(checksum krc::core)
+# shown LANGUAGE: prints the page's block in this language
+shown() {
+    sed -n "/^\`\`\`$1\$/,/^\`\`\`\$/p" docs/start/cmake.md | sed '/^```/d'
+}
 
-file(GLOB_RECURSE sources "\${krc_SOURCE_DIR}/cmd/*.c")
-add_executable(command \${sources})
+project=$dir/project
+mkdir "$project"
+ln -s "$PWD" "$dir/krc"
+shown cmake >"$project/CMakeLists.txt"
+# The command has the project's own flags, and only krc::krc to link with.
+cat >>"$project/CMakeLists.txt" <<'END'
+file(GLOB_RECURSE sources "${krc_SOURCE_DIR}/cmd/*.c")
+add_executable(command ${sources})
 target_compile_definitions(command PRIVATE _GNU_SOURCE)
-target_include_directories(command PRIVATE "\${krc_SOURCE_DIR}" "\${krc_SOURCE_DIR}/tools")
+target_include_directories(command PRIVATE "${krc_SOURCE_DIR}" "${krc_SOURCE_DIR}/tools")
 target_link_libraries(command krc::krc)
 END
-succeeds cmake -S "$dir/project" -B "$dir/build" -G Ninja
-succeeds cmake --build "$dir/build"
-same 'an example' 1 "$("$dir/build/checksum" "$LOGS" txns 2>/dev/null | grep -c '^228 records')"
-replays FetchContent "$dir/to" "$dir/build/command" replay -d "$LOGS" --to "$dir/to"
+shown sh | sed "s#~/krc#'$dir/krc'#g" >"$dir/commands"
+succeeds env -C "$project" CMAKE_GENERATOR=Ninja sh -e "$dir/commands"
+same 'the example' 1 "$(grep -c '^228 records' "$dir/out")"
+replays FetchContent "$dir/to" "$project/build/command" replay -d "$LOGS" --to "$dir/to"
