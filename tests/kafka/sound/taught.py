@@ -23,6 +23,7 @@ PROGRAMS = {
     "README.md#c": "client.properties {topic}",
     "docs/consume/c.md#cache.c": "{address}",
     "docs/consume/c.md#consumer.c": "{address}",
+    "docs/consume/epoll.md#loop.c": "{address}",
     "docs/consume/librdkafka.md#port.c": "bootstrap.servers {address} group.id {name}",
     "docs/consume/service.md#workers.py": "{address}",
     "examples/embedded.c": "{address} {topic}",

@@ -1,5 +1,6 @@
 """Each consuming example on a busy topic, ended by SIGTERM and by SIGKILL, and run again."""
 import contextlib
+import os
 import re
 import runpy
 import signal
@@ -14,7 +15,8 @@ from pathlib import Path
 import pytest
 from brokers import Cluster, committed, until
 from krc.testing import write_log
-from logs import BUILD, krc
+from logs import BUILD, KRC, krc
+from pages import with_pkg_config
 
 MEMBER = ("bootstrap.servers={address} group.id=g group.protocol=classic group.instance.id=one "
           "auto.commit.interval.ms=100")
@@ -200,3 +202,9 @@ def test_a_member_reads_a_directory_to_its_end(tmp_path, monkeypatch, name, has_
     arguments = ["t", *[tmp_path / "file"] * has_file, f"log.dirs={tmp_path}/logs", "group.id=g"]
     printed = subprocess.check_output(command_of(name) + arguments, timeout=60)
     assert len(printed.splitlines()) == lines
+
+
+def test_the_page_on_epoll(brokers, tmp_path):
+    variables = os.environ | with_pkg_config(tmp_path) | {"KAFKA": brokers.address}
+    command = sys.executable, "-B", "tests/tooling/docs.py", KRC, "docs/consume/epoll.md"
+    subprocess.run(command, env=variables, check=True)
