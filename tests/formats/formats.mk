@@ -28,7 +28,8 @@ PYTEST_FORMATS = KRC=$(WRITER) BUILD=$(abspath $(BUILD)) PYTHONPATH=$(abspath $(
 judges: $(JUDGES)/installed
 check-formats: all $(BUILD)/python/krc/_lists.abi3.so $(BUILD)/tests/backup/cluster judges $(JUDGES)/ReadParquet.class $(SPARK)/installed ## let pyarrow, DuckDB, Polars and Spark read krc's files
 	@$(PYTEST_FORMATS) tests/formats $(ONLY)
-	@PATH="$(abspath $(JUDGES))/bin:$$PATH" python3 -B tests/tooling/docs.py $(BUILD)/krc docs/archive/query.md
+	@PATH="$(abspath $(JUDGES))/bin:$$PATH" PYTHONPATH=$(abspath $(BUILD)/python) python3 -B tests/tooling/docs.py $(BUILD)/krc \
+	    docs/archive/query.md docs/archive/pandas.md
 
 # Spark 3.5 needs Java 17, which Debian 12 has.
 check-engines: export JAVA_HOME := /usr/lib/jvm/default-java

@@ -4,11 +4,14 @@ import doctest
 import json
 import os
 import random
+import re
 import shutil
 import subprocess
 import sys
 from datetime import datetime, timezone
+from pathlib import Path
 
+import duckdb
 import pandas
 import polars
 import pyarrow
@@ -19,7 +22,7 @@ from judges import assert_same, by_krc_read, connect
 from logs import BUILD, FIXTURES, TIME, Record, write_log
 from scripted import Scripted
 from test_parquet import some_records
-from topics import record
+from topics import enveloped, record
 
 LOGS = FIXTURES / "kafka-4.3.1"
 LENIENT = {"arrow.strict": False}
@@ -29,6 +32,9 @@ READERS = {
     "pandas": lambda records: pyarrow.table(pandas.DataFrame.from_arrow(records)),
     "duckdb": lambda records: pyarrow.table(connect().sql("FROM records")),
 }
+RAISED = {"pyarrow": OSError, "pandas": OSError, "polars": polars.exceptions.ComputeError,
+          "duckdb": duckdb.InvalidInputException}  # as the guide says
+GUIDE = Path("docs/consume/python.md").read_text().split("\n## Arrow tables\n")[1]
 
 
 def rows(table):
@@ -78,10 +84,10 @@ def test_loss_is_never_silent(tmp_path, reader, caplog):
     shutil.copytree(LOGS / "txns-0", tmp_path / "txns-0")
     with open(next(tmp_path.rglob("*.log")), "r+b") as log:
         os.pwrite(log.fileno(), b"XXXX", 15000)
-    with pytest.raises(BaseException, match="CorruptError"):
+    with pytest.raises(RAISED[reader], match="CorruptError"):
         READERS[reader](krc.read({"log.dirs": tmp_path}, "txns", allow_loss=True))
     skipping = {"log.dirs": tmp_path, "skip.corrupt.batches": True}
-    with pytest.raises(BaseException, match="pass allow_loss=True"):
+    with pytest.raises(RAISED[reader], match="pass allow_loss=True"):
         READERS[reader](krc.read(skipping, "txns"))
     caplog.clear()
     records = krc.read(skipping, "txns", allow_loss=True)
@@ -197,10 +203,29 @@ def test_python_ends_with_an_unfinished_stream(tmp_path):
 
 
 def test_guide(tmp_path):
-    with open("docs/consume/python.md") as page:
-        (tmp_path / "guide").write_text(page.read().split("\n## Arrow tables\n")[1])
+    (tmp_path / "guide").write_text(GUIDE)
     failed, tried = doctest.testfile(str(tmp_path / "guide"), module_relative=False)
     assert tried and not failed
+
+
+def test_the_guide_keeps_ids_exact_in_pandas(tmp_path):
+    long_id = 2**53 + 1
+    write_log(tmp_path, [Record(enveloped(id=({"type": "int64"}, long_id))), Record(None)])
+    properties = {"log.dirs": tmp_path, "decode.value": "json", "columns.portable": True}
+    records = krc.read(properties, "t")
+    frame = eval(re.search(">>> frame = (.*)", GUIDE)[1], globals(), {"records": records})
+    assert frame["value"][0] == {"id": long_id} and frame["value"][1] is pandas.NA
+
+
+@pytest.mark.parametrize("reader", READERS)
+def test_only_duckdb_replaces_the_error_of_a_batch(tmp_path, reader):
+    write_log(tmp_path, [Record(b"{")])
+    with krc.Consumer({"log.dirs": tmp_path, "decode.value": "json"}) as consumer:
+        consumer.subscribe("t")
+        (batch,) = consumer
+    raised = RAISED[reader] if reader == "duckdb" else krc.errors.DecodeError
+    with pytest.raises(raised, match="cannot decode the value at offset 0"):
+        READERS[reader](batch)
 
 
 @pytest.fixture
@@ -314,7 +339,7 @@ def test_a_bad_record_in_a_range_raises(tmp_path, reader, caplog):
     properties = {"log.dirs": tmp_path, "decode.value": "json"}
     records = krc.read(properties, "t")
     for _ in range(2):
-        with pytest.raises(BaseException, match="value at offset 1 .*JSON.*pass allow_loss=True"):
+        with pytest.raises(RAISED[reader], match="value at offset 1 .*JSON.*pass allow_loss=True"):
             READERS[reader](records)
     assert "null" not in caplog.text
     assert values(krc.read(properties, "t", start=2)) == [None]
