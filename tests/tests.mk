@@ -272,7 +272,7 @@ footprint: $(BUILD)/readme/plain ## check that a plain consumer links no code of
 	@tests/tooling/footprint $(BUILD) $(LIB_OBJ)
 
 .PHONY: check-size
-check-size: $(BUILD)/readme/plain $(BUILD)/readme/reader core ## check the size of a plain consumer, and the sizes in the README
+check-size: $(BUILD)/readme/plain $(BUILD)/readme/reader core ## check the size of a plain consumer, and the sizes on the design page
 	@tests/tooling/size $(BUILD)
 
 $(BUILD)/examples/raii.o: examples/raii.cc

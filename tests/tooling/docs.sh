@@ -13,6 +13,8 @@ for page in README.md docs/*/*.md docs/consume/service-c.md#keep-offsets-in-your
     [ "$page" != docs/archive/lakehouse.md ] || continue # make check-engines runs it
     [ "$page" != docs/archive/backup.md ] || continue # it needs brokers: make backups runs it
     [ "$page" != docs/archive/query.md ] || continue # it needs DuckDB: make check-formats runs it
+    [ "$page" != docs/archive/pandas.md ] || continue # make check-formats runs it
+    [ "$page" != docs/consume/epoll.md ] || continue # it needs brokers: make python runs it
     [ "$page" != docs/consume/confluent.md ] || continue # make check-confluent runs it
     [ "$page" != docs/consume/recipes.md ] || continue # the scenario sql runs it
     [ "$page" != docs/archive/kafka-connect.md ] || continue # the scenario takeover runs it
@@ -39,6 +41,12 @@ readme "$LOGS" 0
 readme "$LOGS" 1 misspelt
 readme "$dir/corrupt" 1
 readme "$dir/short" 3
+
+# The scenario secure logs in with the properties of connect.md.
+login() {
+    sed -n '/^```properties$/,/^```$/{p;/^```$/q;}' "$1"
+}
+same "the README's login file" "$(login docs/operate/connect.md)" "$(login README.md)"
 
 same 'links that lead nowhere' '' "$(python3 -B tests/tooling/links.py 2>&1)"
 
