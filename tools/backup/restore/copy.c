@@ -117,8 +117,25 @@ static bool is_worth_joining(const struct copy *c, const struct krc_restore_walk
            h->size < krc_greatest(joined_below(c, h->codec), far_bytes);
 }
 
-/* Brokers take no batch with gaps, and would ignore an append time in its header.  One that barely
- * fits might not when it is compressed again. */
+static size_t builder_limit(const struct copy *c)
+{
+    return (size_t)krc_least((int64_t)c->t->batch_max, built_bytes_max(c));
+}
+
+/* Built batches are cut by their size before compression.  A large one would be split instead of joined,
+ * and each part would repeat what its records have in common. */
+static int is_large_when_unpacked(const struct copy *c, struct krc_restore_walk *w)
+{
+    enum { NUMBERS_BYTES = 16 };
+    KRC_TRY(krc_input_unpack(&w->cursor, c->r->error));
+    size_t bytes = 0;
+    struct krc_item rest = w->cursor.item;
+    for (struct krc_record record; krc_item_next_record(&rest, &record);)
+        bytes += NUMBERS_BYTES + record.key.len + record.value.len + record.headers.len;
+    return bytes > builder_limit(c) / 4;
+}
+
+/* Brokers take no batch with gaps, and would ignore an append time in its header. */
 static bool can_pass_on(const struct copy *c, const struct krc_restore_walk *w)
 {
     const struct krc_batch_header *h = &w->cursor.item.batch.header;
@@ -128,9 +145,16 @@ static bool can_pass_on(const struct copy *c, const struct krc_restore_walk *w)
            h->count - 1 == h->last_offset - h->base_offset &&
            h->timestamp_type == KRC_CREATE_TIME &&
            (h->codec == KRC_NONE ? !needs_gzip(c, (size_t)h->size)
-                                 : (size_t)h->size <= c->t->batch_max || h->count == 1) &&
-           (!is_worth_joining(c, w) ||
-            (h->codec != KRC_NONE && (size_t)h->size > c->t->batch_max / 4));
+                                 : (size_t)h->size <= c->t->batch_max || h->count == 1);
+}
+
+static int stays_whole(const struct copy *c, struct krc_restore_walk *w)
+{
+    if (!can_pass_on(c, w))
+        return 0;
+    if (!is_worth_joining(c, w))
+        return 1;
+    return w->cursor.item.batch.header.codec == KRC_NONE ? 0 : is_large_when_unpacked(c, w);
 }
 
 static int pass_on(struct copy *c, struct writer *w)
@@ -148,7 +172,7 @@ static int pass_on(struct copy *c, struct writer *w)
 static int rebuild(struct copy *c, struct writer *w)
 {
     int codec = w->walk.cursor.item.batch.header.codec;
-    size_t limit = (size_t)krc_least((int64_t)c->t->batch_max, built_bytes_max(c));
+    size_t limit = builder_limit(c);
     struct krc_record record;
     while (w->walk.left > 0) {
         KRC_TRY(krc_restore_walk_record(&w->walk, &record, c->r->error));
@@ -171,7 +195,8 @@ static int write_item(struct copy *c, struct writer *w)
     int rc = krc_restore_walk_item(&w->walk, c->r->error);
     if (rc <= 0)
         return rc == KRC_E_INTERRUPTED ? 0 : rc;
-    KRC_TRY(can_pass_on(c, &w->walk) ? pass_on(c, w) : rebuild(c, w));
+    KRC_TRY(rc = stays_whole(c, &w->walk));
+    KRC_TRY(rc == 1 ? pass_on(c, w) : rebuild(c, w));
     return w->walk.cursor.item.batch.header.size;
 }
 

@@ -582,6 +582,12 @@ START_TEST(joined_batches_keep_lz4)
 }
 END_TEST
 
+START_TEST(a_batch_that_is_large_before_compression_stays_whole)
+{
+    ck_assert_int_eq(restore_batches(KRC_ZSTD, 11, 7000).count, 10);
+}
+END_TEST
+
 START_TEST(full_batches_of_a_producer_are_joined)
 {
     ck_assert_int_eq(restore_batches(KRC_NONE, 3, 1000).count, 3010);
@@ -1015,6 +1021,7 @@ int main(void)
                                   one_plan_names_all_missing_apis,
                                   small_compressed_batches_are_joined,
                                   joined_batches_keep_lz4,
+                                  a_batch_that_is_large_before_compression_stays_whole,
                                   full_batches_of_a_producer_are_joined,
                                   joining_does_not_risk_the_retention_by_size,
                                   saved_groups_prove_themselves,
