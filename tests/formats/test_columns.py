@@ -246,6 +246,13 @@ def test_members_of_two_stars_are_both_renamed(topic):
     assert rows_in(topic.out) == [{"key_id": 3, "value_id": 1, "a": 2}]
 
 
+def test_default_threads_do_not_decide_the_types(topic):
+    first, second = (topic.avro(record("R", id=type)) for type in ("int", "string"))
+    topic.write([first({"id": 1})] * 50_000, [second({"id": "a"})], per_batch=500)
+    replay(topic, "parquet", "value.*")
+    assert table_in(topic.out).schema.field("id").type == pyarrow.int32()
+
+
 def test_a_changed_type_gets_its_extra_column(topic):
     first = topic.avro(record("R", x="int", y="int"))({"x": 1, "y": 1})
     replay(topic.write([first]), "parquet", "n=value.x")

@@ -47,14 +47,17 @@ static void *work(void *arg)
     return NULL;
 }
 
-/* A follower mostly waits, and would hold the connections and the memory of its threads for good. */
+/* A follower mostly waits, and would hold the connections and the memory of its threads for good.  The
+ * first commit of a topic decides its typed columns, and that must not be a race. */
 static int choose_threads(const struct krc_replay_run *run)
 {
     const krc_replay_options *o = run->options;
     krc_replay_options with_jobs = *o;
     with_jobs.jobs = 2;
-    bool keeps_one = o->follow || o->join || o->max_records > 0 ||
-                     KRC_OPTIONAL(run->kind.format->objection, run->config, &with_jobs) != NULL;
+    bool keeps_one =
+        o->follow || o->join || o->max_records > 0 ||
+        (run->kind.format->has_columns && krc_field_decoder_has_schemas(run->decoder)) ||
+        KRC_OPTIONAL(run->kind.format->objection, run->config, &with_jobs) != NULL;
     return (int)krc_count_threads(o->jobs, keeps_one ? 1 : o->partition_count);
 }
 
