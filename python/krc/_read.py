@@ -25,10 +25,12 @@ NO_COMMITS = {"enable.auto.commit": False, "commit.manual": True}
 def read(properties: Properties, *topics: str | Iterable[str], config_file: Path | None = None,
          start: int | datetime = EARLIEST, until: int | datetime = PRESENT_END,
          allow_loss: bool = False, findings: Findings | None = None) -> "Range":
-    """The committed records of these topics, for pyarrow.table(), polars.DataFrame(),
-    pandas.DataFrame.from_arrow() or a query of DuckDB.  A leading ^ makes a topic a regular
-    expression.  `start` and `until` are per partition: an offset, or the first record at or after a
-    datetime (a naive one is local time).
+    """The committed records of these topics, for pyarrow.table(), polars.DataFrame() or a query of
+    DuckDB.  For pandas, pyarrow.table(...).to_pandas(types_mapper=pandas.ArrowDtype) keeps integers
+    exact.  A leading ^ makes a topic a regular expression.
+
+    `start` and `until` are per partition: an offset, or the first record at or after a datetime (a
+    naive one is local time).
 
     The properties "decode.key", "decode.value", "columns.portable", "record.filter" and
     "record.drop" apply.  A file's "group.id", "isolation.level" and "auto.offset.reset" do not.  In
