@@ -62,6 +62,8 @@ def replay(properties: Properties, *topics: str, to: Path, config_file: Path | N
     if start is None:
         start = STORED if join else default_start(properties)
     start, until = bound(start, "start"), bound(until, "until")
+    if drop == "":
+        raise errors.InvalidError("drop is empty: name a field, or pass None")
     if drop and properties.get("record.drop"):
         drop = f"{properties['record.drop']},{drop}"
     paths = {"partition.by": partition_by, "partition.time.field": time_field,

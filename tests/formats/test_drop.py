@@ -272,6 +272,73 @@ def test_a_field_of_protobuf_is_known_by_its_number(topic, fields, name):
     assert_no_marker(topic.out)
 
 
+def contact(name, *aliases, record_name="C", **others):
+    return aliased(record(record_name, **{name: "string"}, **others), **{name: list(aliases)})
+
+
+PERSON = record("Person", email="string")
+# Each has the versions, a value of the first one, the path of the last one, and that of the first.
+RENAMINGS = {
+    "twice": (
+        [contact("a"), contact("b", "a"), contact("c", "b"), contact("d", "c")],
+        {"a": MARKER},
+        "value.d",
+        "value.a",
+    ),
+    "another branch has the name": (
+        [record("R", c=[PERSON, it]) for it in (contact("mail"), contact("email", "mail"))],
+        {"c": ("C", {"mail": MARKER})},
+        "value.c.email",
+        "value.c.mail",
+    ),
+    "another field had the name": (
+        [contact("mail", email="boolean"), contact("email", "mail")],
+        {"mail": MARKER, "email": True},
+        "value.email",
+        "value.mail",
+    ),
+    "became a branch": (
+        [record("R", c=it) for it in (contact("mail"), ["string", contact("email", "mail")])],
+        {"c": {"mail": MARKER}},
+        "value.c.email",
+        "value.c.mail",
+    ),
+}
+
+
+@pytest.mark.parametrize("versions, value, new, old", RENAMINGS.values(), ids=RENAMINGS)
+def test_a_former_name_is_found_in_any_history(topic, versions, value, new, old):
+    first, *_ = [topic.avro(version) for version in versions]
+    topic.write([first(value)])
+    assert f"add {old} to --drop" in topic.replay("--drop", new, status=1)
+    topic.replay("--drop", f"{new},{old}")
+    assert_no_marker(topic.out)
+
+
+def test_a_renamed_field_is_noticed_in_a_recursive_record(topic):
+    versions = [f"message R {{ string {name} = 1; R parent = 2; }}" for name in ("email", "mail")]
+    topic.write([topic.protobuf(it)(field(2, field(1, MARKER.encode()))) for it in versions])
+    assert "add value.parent.mail to" in topic.replay("--drop", "value.parent.email", status=1)
+    topic.replay("--drop", "value.parent.email,value.parent.mail")
+    assert_no_marker(topic.out)
+
+
+def test_an_alias_in_another_record_raises_no_alarm(topic):
+    def schema(**fields):
+        return record("R", a=contact("name", "title"), b=record("B", **fields))
+
+    topic.avro(schema(name="string"))
+    write = topic.avro(schema(name="string", title="string"))
+    topic.write([write({"a": {"name": ""}, "b": {"name": MARKER, "title": "kept"}})])
+    topic.replay("--drop", "value.b.name")
+    assert rows_in(topic.out)[0]["value"]["b"] == {"title": "kept"}
+
+
+def test_python_refuses_an_empty_list(topic):
+    with pytest.raises(package.errors.InvalidError, match="drop is empty"):
+        package.replay({"record.drop": "value.email"}, "t", to=topic.out, drop="")
+
+
 def answer_lists_with(topic, status):
     """Returns what undoes that."""
     answer = topic.registry.answer

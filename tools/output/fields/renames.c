@@ -3,7 +3,12 @@
  */
 #include "output/fields/renames.h"
 
+#include <strings.h>
+
+#include "base/hash.h"
 #include "base/strbuf.h"
+#include "base/vec.h"
+#include "output/decode/avro.h"
 #include "output/decode/dropping.h"
 #include "output/decode/path_types.h"
 #include "output/decode/protobuf.h"
@@ -16,6 +21,36 @@ void krc_renames_close(struct krc_renames *r)
     pthread_mutex_destroy(&r->mutex);
 }
 
+/* ---- Aliases --------------------------------------------------------------------------------- */
+
+/* A version often lists only the previous name of a field, so the aliases of all versions are joined.  In
+ * this index, a name leads to another name of its field.  Following those ends at one that stands for all. */
+static uint64_t common_name(const struct krc_index *names, const struct krc_type *record,
+                            const char *name)
+{
+    uint64_t key = (uint64_t)krc_hash(krc_bytes_of(krc_short_name(record->record))) << 32 |
+                   krc_hash(krc_bytes_of(name));
+    for (const int64_t *next; (next = krc_index_number(names, key)) != NULL;)
+        key = (uint64_t)*next;
+    return key;
+}
+
+static int join_aliases(struct krc_index *names, const struct krc_type *type, krc_error *error)
+{
+    const struct krc_type *member;
+    KRC_EACH_TYPE (member, type) {
+        for (auto alias = member->is_branch ? NULL : member->aliases; alias != NULL;
+             alias = alias->next) {
+            uint64_t key = common_name(names, type, alias->name);
+            uint64_t common = common_name(names, type, member->name);
+            if (key != common)
+                KRC_TRY(krc_index_put_number(names, key, (int64_t)common, error));
+        }
+        KRC_TRY(join_aliases(names, member, error));
+    }
+    return KRC_OK;
+}
+
 /* ---- Two versions ---------------------------------------------------------------------------- */
 
 /* A type in one of the versions, with the paths that continue in it. */
@@ -23,22 +58,24 @@ struct version_place {
     const struct krc_type *type;
     struct krc_drop_cursor *cursor;
     uint64_t set;
+    const struct version_place *outer; /* the nearest record around it */
 };
 
 struct version_comparison {
     const struct krc_drop_paths *drops;
     const struct krc_type *own;
+    struct krc_writer_schema *versions;
+    size_t count;
+    struct krc_index names; /* for common_name */
     struct krc_strbuf path; /* of the field in the record's schema */
     int dropped_as;         /* the path that drops it from another version, or -1 */
 };
 
-static bool has_member_named(const struct krc_type *record, const char *name)
+static void free_comparison(struct version_comparison *c)
 {
-    const struct krc_type *member;
-    KRC_EACH_TYPE (member, record)
-        if (strcmp(member->name, name) == 0)
-            return true;
-    return false;
+    free(c->versions);
+    krc_index_free(&c->names);
+    krc_strbuf_free(&c->path);
 }
 
 static int find_kept_field(struct version_comparison *c, struct version_place own,
@@ -70,41 +107,80 @@ static const struct krc_type *item_of(const struct krc_type *type)
     return type->kind == KRC_TYPE_LIST ? item_of(type->first) : type;
 }
 
-/* A field of Protobuf may also have become repeated, which gives it other columns but not other data. */
-static const struct krc_type *find_by_number(const struct krc_type *record,
-                                             const struct krc_type *field)
+static bool has_member_named(const struct krc_type *record, const char *name)
 {
     const struct krc_type *member;
     KRC_EACH_TYPE (member, record)
-        if (field->number != 0 && member->number == field->number &&
-            krc_common_kind(item_of(member), item_of(field)) != KRC_TYPE_NOTHING)
-            return member;
-    return NULL;
+        if (strcmp(member->name, name) == 0)
+            return true;
+    return false;
 }
 
-/* A field that the other version has under another number is not renamed. */
+static bool are_aliases(const struct version_comparison *c, const struct krc_type *record,
+                        const char *name, const char *other_name)
+{
+    return common_name(&c->names, record, name) == common_name(&c->names, record, other_name);
+}
+
+/*
+ * A field of Protobuf may also have become repeated, which gives it other columns but not other data.  One
+ * that the other version has under another number is not renamed: Kafka Connect numbers fields by their
+ * positions.
+ */
+static bool is_same_field(const struct version_comparison *c, struct version_place own,
+                          struct version_place other)
+{
+    const struct krc_type *a = own.type, *b = other.type;
+    if (a->is_branch)
+        return krc_is_same_record(a, b) || krc_is_same_record(item_of(a), item_of(b));
+    if (strcmp(a->name, b->name) == 0)
+        return a->number == b->number || a->number == 0 || b->number == 0;
+    bool is_renamed =
+        a->number != 0 && b->number != 0
+            ? a->number == b->number && krc_common_kind(item_of(a), item_of(b)) != KRC_TYPE_NOTHING
+            : strcasecmp(a->name, b->name) == 0 ||
+                  are_aliases(c, own.outer->type, a->name, b->name) ||
+                  are_aliases(c, other.outer->type, a->name, b->name);
+    return is_renamed && !has_member_named(other.outer->type, a->name);
+}
+
+static bool is_on_a_path(struct version_place member)
+{
+    uint64_t entered = krc_drop_enter_type(member.cursor, member.set, member.type);
+    krc_drop_leave(member.cursor, entered);
+    return entered != 0 || member.type->is_branch;
+}
+
 static int compare_records(struct version_comparison *c, struct version_place own,
                            struct version_place other, krc_error *error)
 {
-    const struct krc_type *record = own.type, *other_record = other.type;
-    KRC_AUTO_PTR(free)
-    struct krc_field_match *matches = krc_match_fields(other_record, record->first);
-    const struct krc_field_match *match = matches;
+    const struct version_place record = own, other_record = other;
     const size_t len = c->path.buffer.len;
-    if (matches == NULL)
-        return krc_fail_nomem(error, sizeof *matches);
-    KRC_EACH_TYPE (own.type, record) {
-        if ((other.type = match++->member) == NULL)
-            other.type = find_by_number(other_record, own.type);
-        if (other.type == NULL || (strcmp(own.type->name, other.type->name) != 0 &&
-                                   has_member_named(other_record, own.type->name)))
+    own.outer = &record;
+    other.outer = &other_record;
+    KRC_EACH_TYPE (other.type, other_record.type) {
+        if (!is_on_a_path(other))
             continue;
-        c->path.buffer.len = len;
-        int rc = compare_members(c, own, other, error);
-        if (rc != 0)
-            return rc;
+        KRC_EACH_TYPE (own.type, record.type) {
+            c->path.buffer.len = len;
+            int rc = is_same_field(c, own, other) ? compare_members(c, own, other, error) : 0;
+            if (rc != 0)
+                return rc;
+        }
     }
     return 0;
+}
+
+/* One of the types may have become a branch of the other.  No path names it as a branch. */
+static int compare_with_union(struct version_comparison *c, struct version_place own,
+                              struct version_place other, krc_error *error)
+{
+    struct version_place *plain = krc_is_union(own.type) ? &other : &own;
+    struct krc_type branch = krc_as_branch(plain->type);
+    branch.name = "";
+    const struct krc_type alone = {.kind = KRC_TYPE_RECORD, .first = &branch};
+    plain->type = &alone;
+    return compare_records(c, own, other, error);
 }
 
 /* The next name of each path is a key. */
@@ -120,13 +196,25 @@ static int compare_maps(struct version_comparison *c, struct version_place own,
         struct krc_type value = *own.type->first, other_value = *other.type->first;
         value.name = other_value.name = (const char *)name.data;
         c->path.buffer.len = len;
-        int rc =
-            compare_members(c, (struct version_place){&value, own.cursor, own.set},
-                            (struct version_place){&other_value, other.cursor, other.set}, error);
+        int rc = compare_members(
+            c, (struct version_place){&value, own.cursor, own.set, own.outer},
+            (struct version_place){&other_value, other.cursor, other.set, other.outer}, error);
         if (rc != 0)
             return rc;
     }
     return 0;
+}
+
+/* A record that contains itself has its members only at its outermost place. */
+static const struct krc_type *unfolded(const struct krc_type *type,
+                                       const struct version_place *outer)
+{
+    if (type->kind != KRC_TYPE_JSON || type->record == NULL)
+        return type;
+    for (; outer != NULL; outer = outer->outer)
+        if (outer->type->record != NULL && strcmp(outer->type->record, type->record) == 0)
+            return outer->type;
+    return type;
 }
 
 /* Returns 1 if it has found one. */
@@ -135,7 +223,10 @@ static int find_kept_field(struct version_comparison *c, struct version_place ow
 {
     for (; own.type->kind == KRC_TYPE_LIST; own.type = own.type->first)
         krc_build(&c->path, "[]");
-    other.type = item_of(other.type);
+    own.type = unfolded(own.type, own.outer);
+    other.type = unfolded(item_of(other.type), other.outer);
+    if (other.set != 0 && krc_is_union(own.type) != krc_is_union(other.type))
+        return compare_with_union(c, own, other, error);
     if (other.set == 0 || own.type->kind != other.type->kind)
         return 0;
     return own.type->kind == KRC_TYPE_RECORD ? compare_records(c, own, other, error)
@@ -143,18 +234,31 @@ static int find_kept_field(struct version_comparison *c, struct version_place ow
                                              : 0;
 }
 
-static int compare_with_version(void *arg, enum krc_record_field,
+static int add_compared_version(void *arg, enum krc_record_field,
                                 const struct krc_writer_schema *schema, krc_error *error)
 {
     struct version_comparison *c = arg;
+    KRC_TRY(KRC_GROW(c->versions, c->count, error));
+    c->versions[c->count++] = *schema;
+    if (schema->describe != krc_describe_avro)
+        return KRC_OK;
+    KRC_AUTO(krc_described_free) struct krc_described version = {};
+    KRC_TRY(krc_describe_schema(&version, schema, error));
+    return join_aliases(&c->names, &version.root, error);
+}
+
+static int compare_with_version(struct version_comparison *c,
+                                const struct krc_writer_schema *schema, krc_error *error)
+{
     struct krc_drop_cursor own = {.paths = c->drops}, other = own;
     KRC_AUTO(krc_described_free) struct krc_described version = {};
     KRC_TRY(krc_describe_schema(&version, schema, error));
     c->path.buffer.len = 0;
     if (krc_is_other_record(c->own, &version.root))
         return 0;
-    return find_kept_field(c, (struct version_place){c->own, &own, c->drops->all},
-                           (struct version_place){&version.root, &other, c->drops->all}, error);
+    return find_kept_field(c, (struct version_place){c->own, &own, .set = c->drops->all},
+                           (struct version_place){&version.root, &other, .set = c->drops->all},
+                           error);
 }
 
 /* ---- Records --------------------------------------------------------------------------------- */
@@ -181,15 +285,19 @@ static int check_new_schema(const struct krc_renames *r, const struct krc_topic_
 {
     KRC_AUTO(krc_described_free) struct krc_described own = {};
     KRC_TRY(krc_describe_schema(&own, schema, error));
-    /* A schema with all the paths can only be wrong if Protobuf has given a name to another number.  That
+    /* A schema with all the paths can only be wrong if it also uses a listed name for another field.  That
      * is too rare to stop a run whose registry lists no versions. */
     bool is_suspect = lacks_a_path(r, &own);
-    if (!is_suspect && schema->describe != krc_describe_protobuf)
+    if (!is_suspect && schema->describe == krc_describe_json)
         return KRC_OK;
+    KRC_AUTO(free_comparison)
     struct version_comparison c = {krc_field_decoder_drops(r->decoder, r->which), &own.root,
                                    .dropped_as = -1};
+    KRC_TRY(join_aliases(&c.names, &own.root, error));
     int rc = krc_each_known_schema(r->decoder, r->which, place->topic, schema, is_suspect,
-                                   compare_with_version, &c, error);
+                                   add_compared_version, &c, error);
+    for (size_t i = 0; rc == 0 && i < c.count; i++)
+        rc = compare_with_version(&c, &c.versions[i], error);
     if (krc_is_failure_of_registry(rc))
         krc_error_in(error,
                      "cannot check whether a field of --drop has another name in \"%s\" (if none "
@@ -204,7 +312,6 @@ static int check_new_schema(const struct krc_renames *r, const struct krc_topic_
             place->topic, (int)place->partition, (long long)offset,
             r->paths->list[c.dropped_as].text, r->which == KRC_RECORD_KEY ? "key" : "value",
             krc_built(&c.path));
-    krc_strbuf_free(&c.path);
     return rc;
 }
 
