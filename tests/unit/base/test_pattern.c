@@ -148,15 +148,15 @@ END_TEST
 START_TEST(a_pattern_without_a_name_keeps_all_other_matches)
 {
     static const char *const texts[] = {"^a", "^a.*b$", "^x|b", "^(?:a.b|axb)$"};
-    static const char *const names[] = {"a.b", "axb", "a.b2", "b", "xb", "cb", "c"};
+    static const char *const topics[] = {"a.b", "axb", "a.b2", "b", "xb", "cb", "c"};
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
         krc_pattern *p;
         char without[100];
         ck_assert_int_eq(krc_pattern_new(&p, texts[i], &error), KRC_OK);
-        ck_assert(krc_pattern_without(p, names[0], without, sizeof without));
-        for (size_t k = 0; k < sizeof names / sizeof *names; k++)
-            ck_assert_int_eq(matches(without, names[k]), k > 0 && matches(texts[i], names[k]));
-        ck_assert(!krc_pattern_without(p, names[0], without, 10));
+        ck_assert(krc_pattern_without(p, topics[0], without, sizeof without));
+        for (size_t k = 0; k < sizeof topics / sizeof *topics; k++)
+            ck_assert_int_eq(matches(without, topics[k]), k > 0 && matches(texts[i], topics[k]));
+        ck_assert(!krc_pattern_without(p, topics[0], without, 10));
         krc_pattern_free(p);
     }
 }
