@@ -154,7 +154,7 @@ static const struct cmd_flag flags[] = {
      "append a JSON line for each partition as soon as it is found; if the file exists, skip the "
      "partitions that it lists as committed",
      .set = cmd_set_text, AT(report), .repeat = CMD_REPEAT_WARNS},
-    {0, "undo", "REPORT", "restore the offsets that the target had before the runs in this report",
+    {0, "undo", "REPORT", "restore the target's offsets from before this report",
      .set = cmd_set_text, AT(undo), .repeat = CMD_REPEAT_REFUSED},
     {'J', "json", NULL, "print a JSON line for each partition instead of a table",
      .set = cmd_set_true, AT(json)},
@@ -369,7 +369,7 @@ const struct cmd_command cmd_offsets_migrate = {
               "F|--to-command-config",
     .examples = "  krc offsets migrate -g billing -b old:9092 --to-bootstrap-server new:9092\n"
                 "  krc offsets migrate -g billing -b old:9092 --to-bootstrap-server new:9092 \\\n"
-                "      --execute -J > moved.jsonl\n"
+                "    --execute -J > moved.jsonl\n"
                 "  krc offsets migrate --undo moved.jsonl --to-bootstrap-server new:9092",
     .sections = sections,
     .notes = notes,

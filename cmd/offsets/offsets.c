@@ -400,7 +400,7 @@ const struct offsets_action cmd_offsets_reset = {
          .examples =
              "  krc offsets reset -b localhost:9092 -g billing --to-datetime -2h --rewind-only\n"
              "  krc offsets reset --store krc.db -g billing -t orders:0 --to-offset 42 \\\n"
-             "      --execute",
+             "    --execute",
          .sections = reset_sections,
          RUN},
     .act = offsets_reset,

@@ -39,7 +39,7 @@ for command in $commands $actions; do
             sed -n "s/^\"$command\",.*\.common = *\"\([^\"]*\)\".*/\1/p")" \
         "$(sed -n 's/^  \(-[a-zA-Z]\)[, ].*/\1/p; s/^      \(--[a-z-]*\).*/\1/p' "$dir/out" | paste -s -d '|')"
     same "examples of $command" 'krc' \
-        "$(sed '1,/^Examples:/d; s/^  \(krc\) .*/\1/' "$dir/whole" | sort -u)"
+        "$(sed '1,/^Examples:/d; /\\$/N; s/^  \(krc\) .*/\1/' "$dir/whole" | sort -u)"
 done
 run 0 -V
 same '-V' "$("$KRC" --version)" "$(cat "$dir/out")"
