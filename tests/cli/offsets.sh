@@ -374,17 +374,24 @@ expect 0 "$plan
 default t 0 - 4
 default t 2 - 4
 default t 3 - 4
-default u 1 - 4" "$unchecked" reset --store "$db" -t t:0,2-3 -t u:1 -t t:3 --to-offset 4 --execute
+default u 1 - 4" "$unchecked
+krc: committed 4 offsets
+krc: 4 offsets are new; to undo that, use krc offsets delete" \
+    reset --store "$db" -t t:0,2-3 -t u:1 -t t:3 --to-offset 4 --execute
 expect 0 "$plan
 default t 0 4 5
 default t 2 4 5
-default t 3 4 5" "$unchecked" reset --store "$db" -t '^t$' --shift-by +1 --execute
+default t 3 4 5" "$unchecked
+krc: committed 3 offsets: consumers skip up to 3 records, and read up to 0 again
+krc: to undo it, import the table again without its column NEW-OFFSET" \
+    reset --store "$db" -t '^t$' --shift-by +1 --execute
 printf 'default,t,0,8\ndefault,t,2,5\n' >"$dir/plan.csv"
 expect 0 "$plan
 default t 0 5 8
 default t 2 5 5" "$unchecked
 krc: consumers skip up to 3 unread records; --rewind-only leaves alone each partition that would \
 move forward
+krc: committed 2 offsets: consumers skip up to 3 records, and read up to 0 again
 krc: to undo it, run krc offsets reset with -g default -t t:0 --to-offset 5 --execute" \
     reset --store "$db" --from-file "$dir/plan.csv" --execute
 sql "SELECT partition, from_offset, to_offset, lost_from = lost_to, reason FROM resets

@@ -31,6 +31,12 @@ def admin(brokers, group):
         yield opened
 
 
+def assert_only_effects(done):
+    first, *others = done.stderr.splitlines()
+    assert first.startswith(b"krc: committed ")
+    assert all(b"to undo" in line for line in others)
+
+
 def committed(admin):
     return {row.partition: row.offset for row in admin.fetch_offsets("g")}
 
@@ -69,7 +75,7 @@ def test_deleted_records_make_the_result_incomplete(command, brokers, group, adm
     done = logs.krc("offsets", *command.split(), *group, input=b"t,0,3\n", status=3)
     assert b"the log start 6" in done.stderr
     assert committed(admin) == {0: 6}
-    assert logs.krc("offsets", "reset", "--to-current", "--execute", *group).stderr == b""
+    assert_only_effects(logs.krc("offsets", "reset", "--to-current", "--execute", *group))
 
 
 @pytest.mark.parametrize(("minute", "retention", "status"), [(3, 10, 3), (7, 10, 0), (3, -1, 0)])
@@ -94,7 +100,8 @@ def test_a_reset_covers_all_partitions_of_its_topics(brokers, group, admin):
     plan = admin.plan_reset("g", to=krc.EARLIEST)
     assert [(change.topic, change.partition) for change in plan] == [("t", 0), ("t", 1)]
     done = logs.krc("offsets", "reset", "--to-earliest", "--execute", *group)
-    assert done.stderr == b"" and b"other" not in done.stdout
+    assert_only_effects(done)
+    assert b"other" not in done.stdout
     assert committed(admin) == {0: 0, 1: 0}
 
 
@@ -131,7 +138,7 @@ def test_rewind_only(brokers, group, admin):
     assert [(c.status.name, c.new_offset) for c in plan] == [("BEHIND", 2), ("PLANNED", 7)]
     plan.apply()
     assert plan.is_complete and committed(admin) == {0: 2, 1: 7}
-    assert logs.krc(*rewind, "--from-file", "-", input=b"t,0,5\nt,1,5\n").stderr == b""
+    assert_only_effects(logs.krc(*rewind, "--from-file", "-", input=b"t,0,5\nt,1,5\n"))
     admin.plan_import({"g": {("t", 0): 1, ("t", 1): 8}}, rewind_only=True).apply()
     assert committed(admin) == {0: 1, 1: 5}
 
@@ -149,7 +156,7 @@ def test_a_copy_of_a_store_is_not_moved(name, group, admin, tmp_path):
     logs.krc("offsets", "reset", "--to-earliest", "--execute", *group[:2], "--all-groups", status=1)
     assert committed(admin) == {0: 10, 1: 10}
     done = logs.krc("offsets", "reset", "--to-earliest", "--execute", *group, *suggested)
-    assert done.stderr == b""
+    assert_only_effects(done)
 
 
 def test_a_copy_of_a_replay_is_not_moved_until_it_is_released(group, admin, tmp_path):
