@@ -147,11 +147,11 @@ def a_reset_covers_its_topics(place):
     place.helper("commit", "app-partly", "app-partly", 0, 1)
     reset = "offsets reset {app} -g app-partly --execute"
     done = place.run(reset + " --to-earliest")
-    expect_line(done, 0)
+    done.expect(0).expect_word("committed 4 offsets")
     same("the partitions of a reset", 4, done.out.count(b"\napp-partly "))
     place.helper("trim", "app-partly", 0, 2)
-    expect_line(place.run(reset + " --to-current"), 3, "the log start 2 instead of offset 0")
-    expect_line(place.run(reset + " --to-current"), 0)
+    place.run(reset + " --to-current").expect(3).expect_word("the log start 2 instead of offset 0")
+    expect_line(place.run(reset + " --to-current"), 0, "nothing has changed")
 
 
 def only_a_marker_has_expired(place):
