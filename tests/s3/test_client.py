@@ -29,6 +29,12 @@ def replay(log, to, *flags, status=0):
     ).stderr.decode()
 
 
+def without_examples(said):
+    """A warning that is given once names what the first thread has met."""
+    lines = said.splitlines()
+    return sorted(line[-40:] if line.startswith("krc: ") else line for line in lines)
+
+
 @pytest.mark.parametrize(
     "flags",
     [
@@ -46,7 +52,7 @@ def test_objects_equal_local_files(minio, proxy, tmp_path, flags):
     flags = [*flags.split(), "-t", "txns", "-t", "^codec.*"]
     status = 3 if "--decode" in flags else 0  # most values are not JSON
     local, remote = (replay(REAL, to, *flags, status=status) for to in (tmp_path, prefix))
-    assert sorted(remote.splitlines()) == sorted(local.splitlines())
+    assert without_examples(remote) == without_examples(local)
     assert replay(REAL, prefix, *flags).count("\n") == replay(REAL, tmp_path, *flags).count("\n")
     assert prefix.contents() == contents(tmp_path) != {}
     listed = krc("files", tmp_path, "-J").stdout.decode().replace(str(tmp_path), prefix.url)

@@ -43,6 +43,7 @@ def archive(minio, log, tmp_path, monkeypatch):
             return to
         with Scripted(BUILD / "tests/backup/cluster") as brokers:
             brokers.tell("create t 1")
+            brokers.tell("roll-back t 0 0 3")  # gives it the leader epoch of the log's batches
             brokers.tell("load t 0", next(log.glob("t-0/*.log")), COUNT)
             krc("backup", "-b", brokers.address, "--to", to)
         return to
