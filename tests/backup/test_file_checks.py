@@ -82,7 +82,7 @@ def test_status_notes_pruned_records_while_the_cluster_has_them(s: Scene) -> Non
 def test_verify_advises_truncating_only_a_file_that_this_restores(tmp_path):
     log, out = logs.write_log(tmp_path / "log", [logs.Record(b"x")]), tmp_path / "out"
     krc("replay", "-d", log, "--to", out, "--format", "parquet")
-    (file,) = out.glob("*.parquet")
+    (file,) = out.rglob("*.parquet")
     original = file.read_bytes()
     file.write_bytes(original + b"more")
     assert f"truncate the file to {len(original)} bytes" in krc("verify", out, status=1).stdout

@@ -350,6 +350,7 @@ def test_any_sequence_of_a_member(seed):
 # ---- The models have every call
 
 ONLY_LOOK = """krc_load_topics krc_load_eligible_leaders krc_source_partition krc_source_broker
+    krc_source_topic_partition
     krc_cluster_name krc_list_offsets krc_log_offsets krc_offset_for_time krc_group_metadata
     krc_list_assignment krc_describe_brokers krc_descriptor
     krc_list_traffic krc_describe_fetched krc_next_staged_commit krc_list_window_starts
