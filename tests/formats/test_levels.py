@@ -88,7 +88,7 @@ def test_levels(tmp_path, levels, stored, directory):
 @pytest.mark.parametrize(
     ("levels", "says"),
     [
-        ("", "invalid level"),
+        ("", "--partition-by is empty"),
         ("week", 'invalid level "week"'),
         ("day,", "invalid level"),
         ("date=day", "only a path may have a NAME="),
