@@ -165,11 +165,11 @@ def section(taken: Taken, counted: dict[str, int], rounds: int) -> str:
 
 These are the CPU seconds of whole processes, as medians of {rounds * MORE_ROUNDS} runs \
 (`make bench-production`).
-The two topics with records of 1 KB have {PARTITIONS} partitions, and {counts[1]} and {counts[0]} records of \
-JSON-like text, each with a key and three headers.
+The two topics with records of 1 KB have {PARTITIONS} partitions, and \
+{counts[1]} and {counts[0]} records of JSON-like text, each with a key and three headers.
 The others are described in the next two sections.
-librdkafka's wheel contains OpenSSL {openssl_in(f"{BUILD}/peers/wheel/*.libs/librdkafka-*")}, so krc \
-and the bare loop use OpenSSL {openssl_in(f"{OPENSSL}/libcrypto.so.3")} from conda-forge.
+librdkafka's wheel contains OpenSSL {openssl_in(f"{BUILD}/peers/wheel/*.libs/librdkafka-*")}, \
+so krc and the bare loop use OpenSSL {openssl_in(f"{OPENSSL}/libcrypto.so.3")} from conda-forge.
 Only in the second row do they use the system's OpenSSL \
 {openssl_in("/usr/lib/*/libcrypto.so.3")}. franz-go uses Go's own TLS.
 The newer AES-GCM is faster only on a processor with AVX-512, and this one \

@@ -94,7 +94,7 @@ def test_a_restore_into_its_own_compacted_result(s):
     assert "to restore 0 records" in done.stderr
 
 
-def test_a_backup_names_the_topics_that_it_excludes(s: Scene) -> None:
+def test_a_backup_names_the_topics_that_it_excludes(s):
     s.cluster.create("bank.internal-transfers")
     said = s.back_up("--exclude", r"^.*[\-\.]internal").stderr
     assert "--exclude leaves out 1 topic: bank.internal-transfers" in said
