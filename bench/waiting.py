@@ -10,6 +10,7 @@ import subprocess
 import sys
 import tempfile
 from collections.abc import Callable, Iterator
+from functools import partial
 from pathlib import Path
 from statistics import median
 
@@ -88,7 +89,7 @@ def restores_into(work: Path, servers: str, replicas: str) -> Iterator[Row]:
             ("16 KB", "none-16", "none-500"),
             ("five records with lz4", "lz4-5", "lz4-500"),
         ]:
-            taken = in_turns(work, lambda it=small: restoring(it), lambda it=large: restoring(it))
+            taken = in_turns(work, partial(restoring, small), partial(restoring, large))
             yield timed(f"restore batches of {title}{copies}", "batches of 500 KB", *taken)
 
 
@@ -107,6 +108,10 @@ def fill_broker(broker: Broker, logs: Path) -> None:
     with Helper(broker.bootstrap, broker.folder) as helper:
         helper("create", "bench", len([*logs.glob("bench-*")]), "retention.ms=-1")
     krc("restore", "-d", logs, "-b", broker.bootstrap, "--execute")
+
+
+def with_one_thread(job: Callable[[], Command]) -> Command:
+    return [*job(), "--jobs", 1]
 
 
 def threads(work: Path) -> Iterator[Row]:
@@ -129,7 +134,7 @@ def threads(work: Path) -> Iterator[Row]:
             "`verify` of a log directory": lambda: ["verify", broker.logs, "-t", "bench"],
         }
         for title, job in jobs.items():
-            taken = in_turns(work, job, lambda job=job: [*job(), "--jobs", 1])
+            taken = in_turns(work, job, partial(with_one_thread, job))
             yield timed(title, "`--jobs 1`", *taken)
 
 
@@ -146,7 +151,7 @@ def seeks(work: Path) -> Iterator[Row]:
         read: Command = ["read", "-d", work / title]
         if krc(*read, *minute) != krc("read", "-d", logs, *minute) or not krc(*read, *minute):
             raise SystemExit(f"the minute of {title} has other records than the log")
-        taken = in_turns(work, lambda read=read: [*read, *minute], lambda read=read: read)
+        taken = in_turns(work, [*read, *minute].copy, read.copy)
         yield timed(f"read one minute of {title}", "all of it", *taken)
 
 
@@ -212,7 +217,7 @@ def growth(work: Path) -> Iterator[Row]:
             (large := Path(memory, "large")).mkdir()
             (small := Path(memory, "small")).mkdir()
             commands = prepare(large, count), prepare(small, count // 10)
-            ours, tenth = in_turns(work, *(lambda it=it: it for it in commands))
+            ours, tenth = in_turns(work, *(it.copy for it in commands))
         peaks = f"{max(ours.peak):.0f}; {max(tenth.peak):.0f}"
         yield row(title, "ten tenths", "CPU s", median(ours.cpu), 10 * median(tenth.cpu), peaks)
 
