@@ -29,7 +29,10 @@ static void *work(void *arg)
     struct krc_replay_run *run = arg;
     struct krc_replay_job job;
     krc_error error = {0};
-    int rc = krc_job_open(&job, run, run->threads++, &error);
+    pthread_mutex_lock(&run->mutex); /* until the number of jobs is settled */
+    size_t number = run->threads++;
+    pthread_mutex_unlock(&run->mutex);
+    int rc = krc_job_open(&job, run, number, &error);
     bool has_job = job.number < run->jobs;
     if (rc < 0) {
         krc_run_fail(run, rc, &error);
@@ -67,36 +70,29 @@ static size_t count_jobs(const krc_replay_options *options)
     return threads > partitions && partitions > 0 ? partitions : threads;
 }
 
-/* Runs the threads; the calling one is one of them. If the system gives fewer than there are jobs,
- * log folders are read by fewer, but a cluster's partitions were already dealt out to all jobs. */
-static int work_together(struct krc_replay_run *run, const struct krc_replay_partition *partitions,
-                         size_t count, krc_error *error)
+/* Runs the threads; the calling one is one of them.  If the system gives fewer, so many do the work. */
+static void work_together(struct krc_replay_run *run, const struct krc_replay_partition *partitions,
+                          size_t count)
 {
     size_t wanted = (size_t)run->options->jobs, started = 0;
-    int rc = KRC_OK;
     pthread_t *threads = calloc(wanted, sizeof *threads);
     run->partitions = partitions;
     run->partition_count = count;
     run->threads = run->begun_jobs = run->ended_jobs = run->caught_up_jobs = 0;
     run->next_partition = 0;
     krc_workers_init(&run->workers);
+    pthread_mutex_lock(&run->mutex);
     while (threads != NULL && started + 1 < wanted &&
            pthread_create(&threads[started], NULL, work, run) == 0)
         started++;
     if (started + 1 < run->jobs)
-        krc_workers_dismiss(&run->workers); /* they would wait for jobs that never run */
-    if (run->client != NULL && started + 1 < run->jobs) {
-        rc = krc_fail(error, KRC_E_NOMEM, "cannot start more than %zu threads: use fewer --jobs",
-                      started + 1);
-        krc_run_end(run);
-    } else {
-        work(run);
-    }
+        run->jobs = started + 1;
+    pthread_mutex_unlock(&run->mutex);
+    work(run);
     for (size_t i = 0; i < started; i++)
         pthread_join(threads[i], NULL);
     krc_workers_free(&run->workers);
     free(threads);
-    return rc;
 }
 
 /* ---- Options, source and target ------------------------------------------------------------ */
@@ -352,14 +348,15 @@ static int find_source(struct krc_replay_run *run, krc_error *error)
 
 static int work_until_done(struct krc_replay_run *run, krc_error *error)
 {
-    int rc = work_together(run, run->options->partitions, run->options->partition_count, error);
+    int rc = KRC_OK;
+    work_together(run, run->options->partitions, run->options->partition_count);
     while (rc >= 0 && run->postponed_count > 0 && run->state == KRC_RUN_GOES_ON) {
         struct krc_replay_partition *partitions = run->postponed;
         size_t count = run->postponed_count;
         run->postponed = NULL;
         run->postponed_count = 0;
         if ((rc = count_records(run, error)) >= 0)
-            rc = work_together(run, partitions, count, error);
+            work_together(run, partitions, count);
         free(partitions);
     }
     free(run->postponed);
