@@ -341,7 +341,7 @@ const struct offsets_action cmd_offsets_import = {
              "Commit the offsets in a CSV file, a JSON file (also from Spark or a Connect sink), "
              "or a Spark checkpoint. If FILE is missing or is -, read standard input. " INSIDE "\n",
          .common = "-b|--store|-g|--dry-run|-F",
-         .examples = "  krc offsets import -b localhost:9092 --dry-run billing.csv\n"
+         .examples = "  krc offsets import -b localhost:9092 -g billing --dry-run billing.csv\n"
                      "  krc offsets import --store krc.db billing.csv",
          .sections = import_sections,
          .operand = offsetof(struct offsets_options, file),

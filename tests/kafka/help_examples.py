@@ -1,6 +1,6 @@
 """Runs each example of --help in one directory, so that later ones use what earlier ones have made.
 
-Only the addresses are replaced, and a bucket becomes a directory.
+Only the addresses are replaced, a bucket becomes a directory, and a read gets an end.
 """
 
 import json
@@ -27,7 +27,7 @@ ENDLESS = re.compile(r"--follow|^krc watch (?!.*--once)")
 
 def listed(*words):
     text = krc(*words, "--help").decode()
-    return re.findall(rf"^  krc ({' '.join([*words, '[a-z]+'])})  ", text, re.MULTILINE)
+    return re.findall(rf"^  krc ({' '.join([*words, '[a-z]+'])})(?:  |$)", text, re.MULTILINE)
 
 
 def examples_of(command):
@@ -36,7 +36,7 @@ def examples_of(command):
 
 
 def run_example(example, places, folder):
-    line = example
+    line = re.sub(r"^krc read -b(?!.* -e\b)", "krc read -e -b", example)
     for name, place in places.items():
         line = line.replace(name, str(place))
     path = f"{Path(KRC).resolve().parent}:{os.environ['PATH']}"
@@ -52,7 +52,10 @@ def run_example(example, places, folder):
                 process.send_signal(signal.SIGINT)
         is_sound = process.wait(PATIENCE) in (0, -signal.SIGINT if is_endless else 0)
         said.seek(0)
-        check(example, None if is_sound else f"status {process.returncode}: {said.read()[-600:]}")
+        text = said.read()
+        if example.startswith("krc txns abort"):  # no transaction hangs in this cluster
+            is_sound = "nothing to abort" in text
+        check(example, None if is_sound else f"status {process.returncode}: {text[-600:]}")
 
 
 def check_help_examples():
