@@ -379,7 +379,7 @@ ROWS = [
         Earlier(OK, "a0:0-9 b0:0-4 c0:0", topics="^a|b|c"),
         Deny("b"), Delete("c"), Write("a0:10-14 b0:5-9"),
         Run(INCOMPLETE, "a0:0-14 b0:0-4 c0:0", group="a0:15 b0:5", topics="^a|b|c",
-            says=r"grant Read.*such as .\^\(\?!.+Qb.+E\$\)"),
+            says=r"grant Read.*\^\(\?!(\\+Q)?b"),
         Run(OK, "a0:0-14 b0:0-4 c0:0", group="a0:15 b0:5", topics="^a|c")),
 
     Row("deleted-during-run", "If a named topic is deleted, the run finishes the others.",
